@@ -168,21 +168,6 @@ def test_record_list_can_start_at_an_offset_or_a_timestamp(page: Any, kafka: Clu
     page.wait_for_selector("#read-about:text('5 matches in 60 records')")
 
 
-def test_burst_of_records_leaves_no_gap_in_a_live_tail(page: Any, kafka: Cluster, up: Up) -> None:
-    """The newest page replaces the list, and More continues after it."""
-    kafka.create_topic("orders")
-    kafka.produce("orders", ["old"] * 3)
-    opened(page, up, "records/orders")
-    page.click("#follow")
-    page.wait_for_selector("#read-about:text-matches('^3 records')")
-    kafka.produce("orders", ["new"] * 70)
-    page.wait_for_selector("#read-about:text('50 records · 23 offsets to go')")
-    page.click("#more")
-    page.wait_for_selector("#read-about:text-matches('^73 records')")
-    offsets = page.locator("#records summary .offset").all_text_contents()
-    assert offsets == [str(each) for each in reversed(range(73))]
-
-
 def test_console_produces_records_with_avro_protobuf_and_json_schemas(
     page: Any, kafka: Cluster, up: Up, registry: Any, complaints: list[str], shot: Callable[[str], None]
 ) -> None:

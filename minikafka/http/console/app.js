@@ -130,6 +130,7 @@ async function applyEvents(piece) {
   }
   timeline.add(piece);
   losses.add(piece);
+  records.add(piece);
   paintSoon();
 }
 
@@ -204,7 +205,7 @@ async function listen() {
 // --- views, theme, keys ------------------------------------------------------------------------
 
 function route() {
-  const { view: named, parts } = selection();
+  const { view: named } = selection();
   view = VIEWS.includes(named) ? named : "cluster";
   // On a wide screen the events are beside every view.
   if (view === "events" && !matchMedia(NARROW).matches) view = "cluster";
@@ -217,8 +218,7 @@ function route() {
     setAttribute(link, "aria-current", link.hash === `#${view}` ? "page" : null);
     if (link.hash === `#${named}`) link.lastVisit = location.hash;
   }
-  const [topic, partition = "", text = ""] = parts;
-  if (view === "records" && topic !== undefined) records.open(topic, partition, text);
+  if (view === "records") records.open();
   asking[view]?.open?.();
   paintSoon();
 }

@@ -36,7 +36,8 @@ export function previewText(value) {
 }
 
 function makePreview(value, decoded, text, name) {
-  if (value === null) return h("span", { class: `none ${name}` }, "null");
+  // The search for null finds tombstones, so a missing key has another sign.
+  if (value === null) return h("span", { class: `none ${name}` }, name === "key" ? "–" : "null");
   const all = plainText(value, decoded);
   const at = all.toLowerCase().indexOf(text.toLowerCase());
   const shown = at > 40 ? `…${all.slice(at - 25, at + SHORT)}` : all.slice(0, SHORT);
@@ -46,10 +47,12 @@ function makePreview(value, decoded, text, name) {
 /** Make the element with the key, the value and the headers of a record. */
 export function makeDetails(topic, record, text = "") {
   const part = (name, value, decoded) => {
+    // A null has no box, so that it differs from the text "null".
+    if (value === null) return h("p", { class: "about" }, name === "Value" ? "Value: null, so this record is a tombstone" : `${name}: none`);
     const schema = decoded ? ` · ${TYPES[decoded.type]}, schema ${decoded.schema_id}` : "";
     return h("div", {},
       h("p", { class: "about" }, `${name}${schema}${decoded?.error ? `: ${decoded.error}` : ""}`),
-      h("pre", {}, ...highlight(value === null ? "null" : indentJson(plainText(value, decoded)), text)));
+      h("pre", {}, ...highlight(indentJson(plainText(value, decoded)), text)));
   };
   const click = () => openReset({ topic, partition: record.partition, offset: record.offset });
   return h("div", { class: "whole" },

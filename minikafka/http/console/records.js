@@ -1,201 +1,247 @@
-// The records of a topic: read, search and follow.
+// The view of a topic's records. It keeps one search, and replaces it when its question or its topic changes.
 
-import * as api from "./api.js";
-import { byId, count, formatCount, h, syncChildren, setOptions, showLine, onSubmit } from "./dom.js";
+import { byId, count, formatCount, h, showLine, syncChildren } from "./dom.js";
 import { errorText } from "./notices.js";
 import { openProduce } from "./produce.js";
 import { makeRecord } from "./record.js";
-import { Refresher } from "./refresher.js";
+import { PAGE, Search } from "./search.js";
+import { select, selectedTopic, selectInPlace, selection, showChoice } from "./selection.js";
 
-const PAGE = 50;
-const SHOWN_MAX = 1_000;
 const HEADS = ["Partition", "Offset", "Time", "Key", "Value"];
+const REST_MS = { least: 400, most: 5_000 };
+const REST_PER_WORK = 4; // following takes at most a fifth of the server's time, unless it is behind
 
 export class Records {
   #model;
-  #shape = -1;
-  #wanted = null;
+  #options = readOptions(); // as they were submitted, so that half-typed ones never count
+  #text = ""; // the search text that the field last got from the URL
   #following = false;
-  #search = null; // the latest one; responses to earlier searches are ignored
-  #refresher = new Refresher(() => this.#loadNewRecords(), (error) => showLine("read-about", errorText(error), true));
+  #search = null;
+  #basis = null; // the connection and the topic that the search began with
+  #again = null; // why the search must begin again; "" needs no explanation
+  #note = ""; // why it has begun again
+  #resting = false;
 
   constructor(model) {
     this.#model = model;
-    onSubmit("read", () => this.#read());
-    for (const id of ["topic", "partition", "from", "committed"]) {
-      byId(id).addEventListener("change", () => {
-        if (id === "topic") byId("partition").value = "";
-        this.#updateControls();
-        if (byId("read").checkValidity()) this.#read();
-      });
-    }
-    byId("more").addEventListener("click", () => {
-      if (this.#search.busy) this.#search.control.abort();
-      else this.#loadPage(this.#search, { ranges: this.#search.remaining });
+    byId("read").addEventListener("submit", (event) => {
+      event.preventDefault();
+      this.#ask(selectInPlace);
     });
-    byId("follow").addEventListener("click", () => {
-      this.#following = !this.#following;
-      if (!this.#following) return this.#updateControls();
-      byId("from").value = "newest";
-      this.#updateControls();
-      return this.#read();
-    });
+    byId("topic").addEventListener("change", () => this.#ask(select, [byId("topic").value, ""]));
+    byId("partition").addEventListener("change", () => this.#ask(select, [byId("topic").value, byId("partition").value]));
+    for (const id of ["from", "committed"]) byId(id).addEventListener("change", () => this.#ask(selectInPlace));
+    byId("more").addEventListener("click", () => this.#moreOrStop());
+    byId("follow").addEventListener("click", () => this.#toggleFollowing());
     byId("write").addEventListener("click", () => {
-      const topic = byId("topic").value;
-      openProduce(topic, model.partitions(topic).length, byId("partition").value, () => this.#following || this.#read());
+      const [topic, partition = ""] = selection().parts;
+      openProduce(topic, partition, () => {
+        if (!this.#following) this.#again ??= "";
+        this.draw();
+      });
     });
   }
 
-  /** Show the topic, the partition and the search of an address; "" is all partitions. */
-  open(topic, partition, text) {
-    this.#wanted = { topic, partition, text };
-    this.#shape = -1;
+  /** Read again, because the topic may have changed while the view was hidden. */
+  open() {
+    const [, , text = ""] = selection().parts;
+    if (text !== this.#text) this.#text = byId("text").value = text;
+    this.#again = "";
   }
 
-  /** Update the list of topics; read new records if following. */
+  /** Note the events after which the same offsets can hold other records. */
+  add(events) {
+    const topic = this.#search?.question.topic;
+    for (const [kind, data] of events) {
+      if (data.topic !== topic || topic === undefined) continue;
+      if (kind === "loss") this.#again ??= `partition ${data.partition} has lost records`;
+      else if (data.reason === "unclean") this.#again ??= `partition ${data.partition} had an unclean election`;
+      else if (data.reason === "restore") this.#again ??= "a snapshot was restored";
+    }
+  }
+
+  /** Make the search fit the URL and the cluster, and look for new records if following. */
   draw() {
-    if (this.#shape !== this.#model.shape) {
-      this.#shape = this.#model.shape;
-      this.#updateTopics();
-    }
+    if (selection().view !== "records") return this.#search?.stop();
+    const { question, problem, bad } = this.#selectedQuestion();
+    byId("follow").setAttribute("aria-pressed", String(this.#following));
+    if (problem !== null) return this.#showProblem(problem, bad);
     const search = this.#search;
-    if (!this.#following || search === null || search.busy) return;
-    const ends = this.#model.partitions(search.topic).map((partition) => partition.highWatermark).join();
-    if (search.followed !== ends) this.#refresher.refresh();
-    search.followed = ends;
+    const isSame = JSON.stringify(question) === JSON.stringify(search?.question);
+    if (!isSame) return this.#begin(question, PAGE);
+    const reason = this.#whyToBeginAgain();
+    // The same number of rows keeps the reader's place.
+    if (reason !== null) return this.#begin(question, search.outdated ? PAGE : Math.max(PAGE, search.rows.length), reason);
+    const endOf = (number) => this.#model.partition(question.topic, number)?.highWatermark;
+    const mayLook = this.#following && this.#model.connected && !document.hidden && !this.#resting && !search.isBusy;
+    return mayLook && search.isBehind(endOf) ? this.#watch(search, search.follow()) : undefined;
   }
 
-  #updateTopics() {
-    const names = this.#model.topicNames().sort((a, b) => a.startsWith("_") - b.startsWith("_"));
-    setOptions("topic", names.map((name) => [name, name]));
-    const wanted = names.includes(this.#wanted?.topic) ? this.#wanted : null;
-    if (wanted !== null) {
-      this.#wanted = null;
-      byId("topic").value = wanted.topic;
-      byId("from").value = "newest";
-      byId("text").value = wanted.text;
-      this.#updateControls();
-      byId("partition").value = this.#model.partition(wanted.topic, wanted.partition) ? wanted.partition : "";
-    }
-    this.#updateControls();
-    byId("write").disabled = names.length === 0;
-    if (names.length === 0) showLine("read-about", this.#model.whyTopicsAreUnknown ?? "There are no topics yet.");
-    else if (this.#wanted !== null) showLine("read-about", `There is no topic ${this.#wanted.topic}.`, true);
-    else if (wanted !== null || this.#search?.topic !== byId("topic").value) this.#read();
-  }
-
-  #updateControls() {
-    const numbers = this.#model.partitions(byId("topic").value).map((partition) => [partition.number, partition.number]);
-    setOptions("partition", [["", "all"], ...numbers]);
+  /** Take the question from the form: its topic, partition and text go to the URL. */
+  #ask(go, [topic = "", partition = ""] = selection().parts) {
     const from = byId("from").value;
     for (const [id, shown] of [["offset", from === "offset"], ["time", ["time", "before"].includes(from)]]) {
       byId(id).closest("label").hidden = byId(id).disabled = !shown;
     }
     this.#following &&= from === "newest";
-    byId("follow").setAttribute("aria-pressed", String(this.#following));
-  }
-
-  #read() {
-    const [topic, partition, from, text] = ["topic", "partition", "from", "text"].map((id) => byId(id).value);
-    if (topic === "") return;
-    this.#wanted = null;
-    if (document.body.dataset.view === "records") {
-      history.replaceState(null, "", `#records/${[topic, partition, text].map(encodeURIComponent).join("/")}`);
-    }
-    this.#search?.control.abort();
-    const body = {
-      text: text.trim(),
-      order: ["newest", "before"].includes(from) ? "newest" : "oldest",
-      isolation: byId("committed").checked ? "read_committed" : "read_uncommitted",
-      allow_open_transactions: true,
-    };
-    this.#search = { topic, body, shown: [], searched: 0, remaining: [], spans: null, missing: new Map() };
-    byId("records").replaceChildren();
-    byId("records").byKey?.clear();
-    this.#loadPage(this.#search, {
-      partition: partition === "" ? null : Number(partition),
-      offset: from === "offset" ? Number(byId("offset").value) : null,
-      timestamp_ms: byId("time").disabled ? null : new Date(byId("time").value).getTime(),
-    });
-  }
-
-  async #fetchSlice(search, more) {
-    const got = await api.post(api.topicPath(search.topic, "/search"), { ...search.body, ...more }, search.control.signal);
-    search.searched += got.searched;
-    for (const failure of got.unavailable) search.missing.set(failure.partition, failure.message);
-    return got;
-  }
-
-  /** Ask for one slice after the other, until a page is full or the records end. */
-  async #loadPage(search, start) {
-    Object.assign(search, { busy: true, control: new AbortController() });
-    this.#draw(search);
-    try {
-      for (let limit = PAGE, where = start; limit > 0; where = { ranges: search.remaining }) {
-        const got = await this.#fetchSlice(search, { ...where, limit });
-        search.spans ??= got.partitions;
-        search.remaining = got.remaining;
-        search.shown = [...search.shown, ...got.records].slice(-SHOWN_MAX);
-        limit = got.remaining.length === 0 ? 0 : limit - got.records.length;
-        this.#draw(search);
-      }
-    } catch (error) {
-      search.error = error.name === "AbortError" ? null : error;
-    }
-    search.busy = false;
-    this.#draw(search);
-    search.error = null;
+    this.#options = readOptions();
+    this.#text = byId("text").value;
+    go("records", topic, partition, this.#text);
+    this.#dropSearch();
     this.draw();
   }
 
-  /** Put the records that have come since the last look before the others. */
-  async #loadNewRecords() {
-    const search = this.#search;
-    if (!this.#following || search.busy || search.spans === null) return;
-    search.control = new AbortController();
-    const spans = new Map(search.spans.map((range) => [range.partition, range]));
-    const numbers = new Set([...spans.keys(), ...search.missing.keys()]);
-    let ranges = [...numbers].map((partition) => ({ partition, start_offset: spans.get(partition)?.end_offset ?? 0 }));
-    const fresh = [];
-    search.missing.clear();
-    try {
-      for (let first = true; ranges.length > 0 && fresh.length < PAGE; first = false) {
-        const got = await this.#fetchSlice(search, { ranges, limit: PAGE - fresh.length });
-        if (first) for (const range of got.partitions) spans.set(range.partition, range);
-        fresh.push(...got.records);
-        ranges = got.remaining;
-      }
-    } catch (error) {
-      if (error.name === "AbortError") return;
-      throw error;
+  #toggleFollowing() {
+    this.#following = !this.#following;
+    if (this.#following) {
+      byId("from").value = "newest";
+      this.#ask(selectInPlace);
+    } else {
+      if (this.#search?.hasTurned) this.#search.stop();
+      this.draw();
+      this.#drawSearch();
     }
-    // A list with a gap would mislead, so a full page of new records replaces the list.
-    if (ranges.length > 0 || search.shown.length + fresh.length > SHOWN_MAX) {
-      const ends = new Map([...search.spans, ...ranges].map((range) => [range.partition, range.end_offset]));
-      search.remaining = [...spans.values()].map((range) => ({ ...range, end_offset: ends.get(range.partition) ?? 0 }))
-        .filter((range) => range.start_offset < range.end_offset);
-      search.shown = [];
-    }
-    Object.assign(search, { spans: [...spans.values()], shown: [...fresh, ...search.shown] });
-    this.#draw(search);
   }
 
-  #draw(search) {
-    if (search !== this.#search) return;
-    const { shown, busy, body, error, missing, topic } = search;
-    const left = search.remaining.reduce((sum, range) => sum + range.end_offset - range.start_offset, 0);
-    const facts = [body.text === "" ? formatCount(shown.length, "record") : `${formatCount(shown.length, "match", "matches")} in ${formatCount(search.searched, "record")}`];
-    if (left > 0) facts.push(`${formatCount(left, "offset")} to go`);
-    if (search.spans?.length === 1) facts.push(formatRange(search.spans[0]));
-    if (missing.size > 0) facts.push(`without partition ${[...missing.keys()].join(", ")} (${[...missing.values()][0]})`);
-    showLine("read-about", error ? errorText(error) : `${busy ? "Reading… " : ""}${facts.join(" · ")}`, Boolean(error) || missing.size > 0);
-    byId("more").hidden = !busy && left === 0;
-    byId("more").textContent = busy ? "Stop" : "More";
-    const lines = shown.map((record) => [`${record.partition}/${record.offset}`, record]);
-    syncChildren(byId("records"), lines.length === 0 ? [] : [["head", null], ...lines], (record) => (record === null
-      ? h("div", { class: "record head" }, ...HEADS.map((name) => h("span", { class: name.toLowerCase() }, name)))
-      : makeRecord(topic, record, body.text)), () => {});
+  /** A search pages or follows, so both buttons end Follow. */
+  #moreOrStop() {
+    const search = this.#search;
+    this.#following = false;
+    if (search.hasTurned) this.#begin(search.question, search.rows.length + PAGE, "");
+    else if (search.isBusy) search.stop();
+    else this.#watch(search, search.page(PAGE));
+    this.draw();
   }
+
+  /** Show the topic and the partition of the URL in their lists; return their question, or a problem. */
+  #selectedQuestion() {
+    const { topic, problem, bad } = selectedTopic(this.#model, "topic");
+    const [, partition = "", text = ""] = selection().parts;
+    const numbers = this.#model.partitions(topic).map(({ number }) => String(number));
+    showChoice("partition", [["", "all"], ...numbers.map((number) => [number, number])], partition);
+    const lacksPartition = partition !== "" && !numbers.includes(partition);
+    byId("write").disabled = problem !== null || lacksPartition;
+    if (problem !== null) return { problem, bad };
+    if (lacksPartition) return { problem: `Topic ${topic} has no partition ${partition}.`, bad: true };
+    const { filter, start, missing } = this.#options;
+    if (missing !== null) return { problem: `Enter ${missing}, and click Read.`, bad: false };
+    const question = {
+      topic,
+      filter: { ...filter, text: text.trim() },
+      start: { ...start, partition: partition === "" ? null : Number(partition) },
+    };
+    return { question, problem: null };
+  }
+
+  #currentBasis(topic) {
+    const { id, partitions } = this.#model.topics.get(topic);
+    return { connection: this.#model.connection, cluster: this.#model.clusterId, id, partitions: partitions.length };
+  }
+
+  /** Return null if the search is still valid, and otherwise the reason, which is "" if it goes without saying. */
+  #whyToBeginAgain() {
+    const { question: { topic }, rows, outdated } = this.#search;
+    const [was, now] = [this.#basis, this.#currentBasis(topic)];
+    if (now.cluster !== was.cluster) return "this is another cluster";
+    if (now.id !== was.id) return "the topic was deleted and created again";
+    if (now.partitions !== was.partitions) return `the topic now has ${formatCount(now.partitions, "partition")}`;
+    const isDeleted = ([, record]) => record.offset < this.#model.partition(topic, record.partition)?.logStart;
+    if (this.#model.connected && rows.some(isDeleted)) return "listed records were deleted";
+    return this.#again ?? outdated ?? (now.connection === was.connection ? null : "");
+  }
+
+  /** Begin a search. With a reason it repeats the last one, whose rows stay until its first response. */
+  #begin(question, wanted, reason = null) {
+    this.#search?.stop();
+    if (reason === null) this.#dropSearch();
+    const search = new Search(question, () => this.#drawSearch());
+    this.#search = search;
+    this.#basis = this.#currentBasis(question.topic);
+    this.#again = null;
+    this.#note = reason ? `read again, because ${reason}` : "";
+    this.#watch(search, search.page(wanted));
+  }
+
+  #dropSearch() {
+    this.#search?.stop();
+    this.#search = null;
+    syncChildren(byId("records"), []);
+  }
+
+  #showProblem(problem, bad) {
+    this.#dropSearch();
+    byId("more").hidden = true;
+    showLine("read-about", problem, bad);
+  }
+
+  /** Draw a search before and after its work, and let the server rest before Follow asks again. */
+  async #watch(search, work) {
+    const start = performance.now();
+    this.#drawSearch();
+    await work;
+    if (search !== this.#search) return;
+    this.#drawSearch();
+    clearTimeout(this.#resting);
+    this.#resting = setTimeout(() => {
+      this.#resting = false;
+      this.draw();
+    }, Math.min(Math.max(REST_PER_WORK * (performance.now() - start), REST_MS.least), REST_MS.most));
+    this.draw();
+  }
+
+  #drawSearch() {
+    const search = this.#search;
+    if (search === null) return;
+    const { rows, question, error, unavailable } = search;
+    const isPaging = search.isBusy && !search.hasTurned;
+    const facts = [...describeCounts(search), this.#note, describeUnavailable(unavailable), error && errorText(error)];
+    const text = facts.filter(Boolean).join(" · ") || (isPaging ? "" : "Stopped");
+    showLine("read-about", `${isPaging ? "Reading… " : ""}${text}`, error !== null || unavailable.size > 0);
+    byId("more").hidden = !isPaging && !search.hasMore;
+    byId("more").textContent = isPaging ? "Stop" : error !== null && !search.hasTurned ? "Try again" : "More";
+    if (!search.hasAnswer) return;
+    syncChildren(byId("records"), rows.length === 0 ? [] : [["head", null], ...rows], (record) => (record === null
+      ? h("div", { class: "record head" }, ...HEADS.map((name) => h("span", { class: name.toLowerCase() }, name)))
+      : makeRecord(question.topic, record, question.filter.text)), () => {});
+  }
+}
+
+/** Return the part of the question that is not in the URL. `missing` names a value that it still needs. */
+function readOptions() {
+  const from = byId("from").value;
+  const field = { offset: byId("offset"), time: byId("time"), before: byId("time") }[from];
+  return {
+    missing: field === undefined || field.validity.valid ? null : from === "offset" ? "an offset" : "a time",
+    filter: {
+      order: ["newest", "before"].includes(from) ? "newest" : "oldest",
+      isolation: byId("committed").checked ? "read_committed" : "read_uncommitted",
+      allow_open_transactions: true,
+    },
+    start: {
+      offset: from === "offset" ? Number(field.value) : null,
+      timestamp_ms: field === byId("time") ? Math.max(0, new Date(field.value).getTime()) : null,
+    },
+  };
+}
+
+function describeCounts({ question, rows, matches, searched, spans, left, older, hasTurned, unavailable }) {
+  // Before the first response, "0 records" would be a claim.
+  if (spans.size === 0) return [];
+  const found = `${formatCount(matches, "match", "matches")} in ${formatCount(searched, "record")}`;
+  return [
+    question.filter.text === "" ? formatCount(matches, "record") : found,
+    matches > rows.length && `only the ${hasTurned ? "newest" : "last"} ${count(rows.length)} are listed`,
+    left > 0 && `${formatCount(left, "offset")} to go`,
+    older > 0 && `${formatCount(older, "older offset")} not read`,
+    spans.size === 1 && unavailable.size === 0 && formatRange(...spans.values()),
+  ];
+}
+
+function describeUnavailable(unavailable) {
+  if (unavailable.size === 0) return "";
+  const numbers = [...unavailable.keys()];
+  const named = numbers.length > 10 ? `${numbers.slice(0, 10).join(", ")} and ${count(numbers.length - 10)} more` : numbers.join(", ");
+  return `without ${numbers.length === 1 ? "partition" : "partitions"} ${named} (${unavailable.get(numbers[0])})`;
 }
 
 function formatRange({ start_offset: first, end_offset: end }) {

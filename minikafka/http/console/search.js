@@ -1,0 +1,137 @@
+// A search: one fixed question, and one cursor that pages through its answer or follows new records.
+
+import * as api from "./api.js";
+
+export const PAGE = 50;
+export const ROWS_MAX = 1_000;
+const FOLLOW_LIMIT = 250;
+
+export class Search {
+  rows = []; // [key, record] each, at most ROWS_MAX
+  matches = 0; // including those that have left the rows
+  searched = 0;
+  spans = new Map(); // the current offsets of each partition
+  unavailable = new Map(); // the reason for each partition that the last response lacks
+  error = null;
+  isBusy = false;
+  hasAnswer = false;
+  /** Once the cursor has turned to new records: the number of older offsets that it has left unread. */
+  older = null;
+  /** Why the cursor no longer fits the topic, so that a new search must replace this one. */
+  outdated = null;
+  #cursor = null; // the offsets to read next, as the server's ranges; null before the first response
+  #firstEnds = new Map(); // where each partition ended when the search began; null if the search has missed a part
+  #control = new AbortController();
+  #changed;
+
+  /**
+   * question: the `topic`, the `filter` of every request, and the `start` of the first one.
+   * changed() runs after each response.
+   */
+  constructor(question, changed) {
+    this.question = question;
+    this.#changed = changed;
+  }
+
+  get hasTurned() {
+    return this.older !== null;
+  }
+
+  /** Return the number of offsets before the cursor's end, in the partitions that can be read. */
+  get left() {
+    const ranges = (this.#cursor ?? []).filter((range) => !this.unavailable.has(range.partition));
+    return ranges.reduce((sum, range) => sum + (range.end_offset ?? range.start_offset) - range.start_offset, 0);
+  }
+
+  /** Return true if the topic may have matches that are not among the rows, and that paging would reach. */
+  get hasMore() {
+    if (this.hasTurned) return this.older + this.left > 0 || this.matches > this.rows.length;
+    return this.#cursor === null || this.#cursor.length > 0;
+  }
+
+  /** Add up to `wanted` matches at the end of the rows. */
+  page(wanted) {
+    const total = this.matches + wanted;
+    return this.#run(async () => {
+      const where = this.#cursor === null ? this.question.start : { ranges: this.#cursor };
+      const got = await this.#request({ ...where, limit: Math.min(total - this.matches, ROWS_MAX) });
+      for (const { partition, end_offset: end } of got.partitions) {
+        if (!this.#firstEnds.has(partition)) this.#firstEnds.set(partition, end);
+      }
+      for (const partition of this.unavailable.keys()) this.#firstEnds.set(partition, null);
+      this.#cursor = got.remaining;
+      this.rows = [...this.rows, ...this.#accept(got)].slice(-ROWS_MAX);
+      return this.matches < total && this.left > 0;
+    });
+  }
+
+  /** Return true if `follow` may find something. endOf(partition) is its high watermark. */
+  isBehind(endOf) {
+    if (!this.hasTurned || this.error !== null || this.unavailable.size > 0) return true;
+    return this.#cursor.some((range) => range.start_offset !== endOf(range.partition));
+  }
+
+  /** Add the records that have arrived since the last call, before the rows. The first page must be the newest. */
+  follow() {
+    if (!this.hasTurned) {
+      if (this.error !== null) return this.page(PAGE);
+      this.older = this.left;
+      this.#cursor = [...this.#firstEnds].map(([partition, end]) => ({ partition, start_offset: end ?? 0 }));
+    }
+    return this.#run(async () => {
+      const ranges = this.#cursor.map(({ partition, start_offset }) => ({ partition, start_offset })); // up to the current ends
+      const got = await this.#request({ order: "oldest", ranges, limit: FOLLOW_LIMIT });
+      this.outdated = ranges.map((range) => this.#whyOutdated(range)).find(Boolean) ?? null;
+      if (this.outdated !== null) return false;
+      const remaining = new Map(got.remaining.map((range) => [range.partition, range]));
+      this.#cursor = ranges.map(({ partition }) =>
+        remaining.get(partition) ?? { partition, start_offset: this.spans.get(partition).end_offset });
+      this.rows = [...this.#accept(got).reverse(), ...this.rows].slice(0, ROWS_MAX);
+      // Without a text every record is a row, so reading them all would only load the cluster.
+      if (this.question.filter.text === "" && this.left > ROWS_MAX) this.outdated = "more records arrived than the list holds";
+      return this.outdated === null && this.left > 0;
+    });
+  }
+
+  stop() {
+    this.#control.abort();
+  }
+
+  #whyOutdated({ partition, start_offset: position }) {
+    const span = this.spans.get(partition);
+    if (span === undefined || this.unavailable.has(partition)) return null;
+    if (this.#firstEnds.get(partition) === null) return `partition ${partition} is available again`;
+    if (position > span.end_offset) return `partition ${partition} has lost records`;
+    return position < span.start_offset ? `records of partition ${partition} were deleted` : null;
+  }
+
+  /** Repeat a step while it returns true. A step that fails or is stopped leaves the cursor where it was. */
+  async #run(step) {
+    this.#control = new AbortController();
+    this.isBusy = true;
+    try {
+      while (await step()) this.#changed();
+    } catch (error) {
+      if (!this.#control.signal.aborted) this.error = error;
+    }
+    this.isBusy = false;
+    this.hasAnswer = true;
+  }
+
+  async #request(body) {
+    const { topic, filter } = this.question;
+    const got = await api.post(api.topicPath(topic, "/search"), { ...filter, ...body }, this.#control.signal);
+    this.error = null;
+    this.hasAnswer = true;
+    for (const span of got.partitions) this.spans.set(span.partition, span);
+    this.unavailable = new Map(got.unavailable.map(({ partition, message }) => [partition, message]));
+    return got;
+  }
+
+  /** Count a response, and return its rows. A row's key is its content, because an offset can get another record. */
+  #accept({ records, searched }) {
+    this.searched += searched;
+    this.matches += records.length;
+    return records.map((record) => [JSON.stringify(record), record]);
+  }
+}
