@@ -79,11 +79,13 @@ class SharedRound:
     """The appends of the requests in one round. They wait for the replicas together.
 
     Attributes:
+        now_timestamp_ms: the wall-clock time of all appends. Each request had arrived by then.
         acks: one for all batches of each partition. Only the first batch of a partition is announced
             when it is appended; `replicate` announces the others.
     """
 
-    def __init__(self, followers: InstantFollowers, turns: CallbackQueue) -> None:
+    def __init__(self, followers: InstantFollowers, turns: CallbackQueue, now_timestamp_ms: int) -> None:
+        self.now_timestamp_ms = now_timestamp_ms
         self._followers = followers
         self._turns = turns
         self.acks: dict[Partition, PendingAck] = {}

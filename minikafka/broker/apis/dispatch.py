@@ -180,7 +180,8 @@ class Dispatcher:
     ) -> None:
         """Append a Produce request and the buffered ones that can join its round; respond in order."""
         assert self._followers is not None
-        context.shared_round = shared = SharedRound(self._followers, self._broker.services.turns)
+        broker = self._broker
+        context.shared_round = shared = SharedRound(self._followers, broker.services.turns, broker.clock.wall_ms())
         connection = slot.connection
         registration = REGISTERED[ApiKey.PRODUCE]
         similar = SimilarProduceDecoder(header, request, frame)
@@ -208,7 +209,7 @@ class Dispatcher:
             respond_in_order()
             connection.unmute()
 
-        committed = shared.replicate(self._broker.replicas, context.received_ms + max(0, request.timeout_ms))
+        committed = shared.replicate(broker.replicas, context.received_ms + max(0, request.timeout_ms))
         if committed is None:
             respond_in_order()
         else:

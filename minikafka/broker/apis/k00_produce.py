@@ -253,7 +253,8 @@ def _append_partition_batch(
     leader = partition.leader
     assert leader is not None
     config = partition.log.config
-    now_timestamp_ms = broker.clock.wall_ms()
+    shared = context.shared_round
+    now_timestamp_ms = broker.clock.wall_ms() if shared is None else shared.now_timestamp_ms
     batch = validate_produced_batch(
         partition_data.records,
         api_version=context.api_version,
@@ -272,7 +273,6 @@ def _append_partition_batch(
     if info.duplicate:
         _record_write_not_stored("duplicate", name, partition_data, context)
     else:
-        shared = context.shared_round
         broker.replicas.on_appended(partition, acks, announces=shared is None or partition not in shared.acks)
     return partition, leader, info
 

@@ -187,9 +187,11 @@ class Connection(asyncio.BufferedProtocol):
         self._on_lost: Callable[[Connection], None] | None = on_lost
         self._transport: asyncio.Transport | None = None
         self._writer: SocketWriter | None = None
-        self._scratch = memoryview(bytearray(SCRATCH_BYTES_MIN))
-        self._consumed = 0  # the frames before this position have been handled
-        self._filled = 0
+        # Invariant: _consumed <= _filled <= len(_scratch). The frames before _consumed have been
+        # handled, and the next read goes to _filled. Both are 0 while _large receives a frame.
+        # A slice of _scratch is a copy, and a frame must be one, because the log keeps its memory.
+        self._scratch = bytearray(SCRATCH_BYTES_MIN)
+        self._consumed = self._filled = 0
         self._large: memoryview | None = None
         self._large_filled = 0
         self._slots: deque[ResponseSlot] = deque()
@@ -291,7 +293,7 @@ class Connection(asyncio.BufferedProtocol):
     def get_buffer(self, sizehint: int) -> memoryview:
         if self._large is not None:
             return self._large[self._large_filled :]
-        return self._scratch[self._filled :]
+        return memoryview(self._scratch)[self._filled :]
 
     def buffer_updated(self, nbytes: int) -> None:
         if self.idle is not None:
@@ -415,7 +417,7 @@ class Connection(asyncio.BufferedProtocol):
         (length,) = LENGTH.unpack_from(self._scratch, self._consumed)
         if not 0 < length <= self._frame_bytes_max or start + length > self._filled:
             return None
-        return memoryview(bytearray(self._scratch[start : start + length]))
+        return memoryview(self._scratch[start : start + length])
 
     def take_frame(self, frame: memoryview) -> ResponseSlot:
         """Consume the frame of `peek_frame`, and return the slot for its response."""
@@ -690,9 +692,8 @@ class Connection(asyncio.BufferedProtocol):
                     self._begin_large_frame(length, start, filled)
                     return
                 break
-            # Copy exactly the frame, because the log keeps its memory.
             self._consumed = end
-            self._dispatch_frame(memoryview(bytearray(scratch[start:end])))
+            self._dispatch_frame(memoryview(scratch[start:end]))
             # The handler may have taken further frames.
             filled = self._filled
             position = self._consumed
@@ -702,7 +703,7 @@ class Connection(asyncio.BufferedProtocol):
             self._consumed = 0
             rest = filled - position
             if rest:
-                scratch[:rest] = bytes(scratch[position:filled])
+                scratch[:rest] = scratch[position:filled]
             self._filled = rest
 
     def _grow_read_buffer(self) -> None:
@@ -711,17 +712,15 @@ class Connection(asyncio.BufferedProtocol):
         size = ROUND_BYTES if is_round else SCRATCH_BYTES
         if size <= len(self._scratch):
             return
-        scratch = memoryview(bytearray(size))
-        scratch[: self._filled] = self._scratch[: self._filled]
-        self._scratch = scratch
+        self._scratch = self._scratch.ljust(size, b"\0")
 
     def _begin_large_frame(self, length: int, start: int, filled: int) -> None:
         """Receive a large frame directly into its own memory."""
         self._large = allocate_frame_buffer(length)
         self._large_filled = filled - start
-        self._large[: self._large_filled] = self._scratch[start:filled]
+        self._large[: self._large_filled] = memoryview(self._scratch)[start:filled]
         if len(self._scratch) > SCRATCH_BYTES:  # otherwise most of each large frame would be copied
-            self._scratch = memoryview(bytearray(SCRATCH_BYTES))
+            self._scratch = bytearray(SCRATCH_BYTES)
         self._consumed = self._filled = 0
 
     def _dispatch_frame(self, frame: memoryview) -> None:

@@ -99,7 +99,9 @@ def validate_produced_batch(
             zstd before Produce 7, UNKNOWN_SERVER_ERROR for an unknown codec. `RecordsRefused` if
             Kafka would find the error while it appends.
     """
-    batch = _parse_and_check_batch(records, api_version, max_message_bytes)
+    batch = parse_single_batch(records, api_version)
+    if batch.base_offset or batch.size > max_message_bytes or crc32c(batch.view[ATTRIBUTES_POSITION:]) != batch.crc:
+        raise _unacceptable_batch_error(batch, max_message_bytes)
     attributes = batch.attributes
     count = batch.record_count
     codec = attributes & CODEC_MASK
@@ -149,19 +151,13 @@ def parse_single_batch(records: memoryview | None, api_version: int) -> Batch:
     return batch
 
 
-def _parse_and_check_batch(records: memoryview | None, api_version: int, max_message_bytes: int) -> Batch:
-    """Return the only batch, after a check of its magic, base offset, size and CRC."""
-    batch = parse_single_batch(records, api_version)
-    size = batch.size
+def _unacceptable_batch_error(batch: Batch, max_message_bytes: int) -> KafkaError:
     if batch.base_offset:
-        message = f"base offset is {batch.base_offset}, not 0"
-        raise RecordsRefused(ErrorCode.INVALID_RECORD, message)
-    if size > max_message_bytes:
-        message = f"batch of {size} bytes exceeds max.message.bytes, {max_message_bytes}"
-        raise KafkaError(ErrorCode.MESSAGE_TOO_LARGE, message)
-    if crc32c(batch.view[ATTRIBUTES_POSITION:]) != batch.crc:
-        raise KafkaError(ErrorCode.CORRUPT_MESSAGE)
-    return batch
+        return RecordsRefused(ErrorCode.INVALID_RECORD, f"base offset is {batch.base_offset}, not 0")
+    if batch.size > max_message_bytes:
+        message = f"batch of {batch.size} bytes exceeds max.message.bytes, {max_message_bytes}"
+        return KafkaError(ErrorCode.MESSAGE_TOO_LARGE, message)
+    return KafkaError(ErrorCode.CORRUPT_MESSAGE)
 
 
 def _invalid_header_error(batch: Batch) -> KafkaError:

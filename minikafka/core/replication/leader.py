@@ -155,8 +155,10 @@ class PartitionLeader:
                 f"min.isr requirement of {self.min_isr} for partition {self.log.partition}",
             )
         # An idle follower is about to fall behind, so its lag must count from its last request.
+        end = self.log.log_end_offset
         for progress in self.progress.values():
-            progress.update_caught_up_time_from_session(self.log.log_end_offset)
+            if progress.log_end_offset >= end:
+                progress.update_caught_up_time_from_session(end)
         return self.log.append_as_leader(batch, self.leader_epoch, now_timestamp_ms=now_timestamp_ms, origin=origin)
 
     def on_follower_fetch(
