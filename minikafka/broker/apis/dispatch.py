@@ -513,7 +513,7 @@ class Dispatcher:
         Args:
             client_frame: the request; None if a broker sent it.
         """
-        if slot.closed:
+        if slot.connection.closed:
             return
         observer = self._broker.observer
         if observer is not None:
@@ -538,7 +538,7 @@ class Dispatcher:
             key = header.api_key
             version = header.api_version
             try:
-                response = to_response_object(key, version, value)
+                response = value if key in _HAND_WRITTEN else to_response_object(key, version, value)
                 buffers = encode_response(key, version, header.correlation_id, response)
             except Exception as error:
                 self._report_failure(REGISTERED[key].key, error)

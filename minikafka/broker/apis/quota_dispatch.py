@@ -148,7 +148,7 @@ class QuotaDispatcher(Dispatcher):
         self, header: RequestHeader, request: Any, value: Any, slot: ResponseSlot, client_frame: memoryview | None
     ) -> None:
         """Send a response; a Fetch response has no records if the client exceeds a quota."""
-        if isinstance(slot, _ThrottledResponseSlot) and not slot.closed:
+        if isinstance(slot, _ThrottledResponseSlot) and not slot.connection.closed:
             assert client_frame is not None
             slot.throttle_ms = self._record_usage(header, request, value, slot, len(client_frame))
             if slot.throttle_ms and header.api_key == ApiKey.FETCH and not value.error_code:

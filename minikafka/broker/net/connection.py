@@ -104,11 +104,6 @@ class ResponseSlot:
         self.buffers: Sequence[Buffer] = ()
         self.done = False
 
-    @property
-    def closed(self) -> bool:
-        """True if the connection is closed, so that a response would be dropped."""
-        return self.connection.closed
-
     def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response, length included; empty if the request has none (acks=0)."""
         self.buffers = buffers

@@ -53,6 +53,8 @@ def read_uvarint(buffer: memoryview, position: int) -> tuple[int, int]:
     if byte < 0x80:
         return byte, position
     value = byte & 0x7F
+    if (byte := buffer[position]) < 0x80:  # the size of most batches
+        return value | byte << 7, position + 1
     for shift in (7, 14, 21, 28):
         byte = buffer[position]
         position += 1

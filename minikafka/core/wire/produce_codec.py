@@ -7,6 +7,7 @@ malformed bytes.
 
 from __future__ import annotations
 
+from functools import lru_cache
 from struct import Struct
 
 from minikafka.core.base.ids import ZERO_ID
@@ -123,15 +124,14 @@ def encode_produce_response(version: int, response: ProduceResponse) -> list[Buf
         return [_encode_legacy_response(version, response)]
     by_id = version >= _TOPIC_IDS
     out = [encode_uvarint(len(response.topics) + 1)]
-    append = out.append
     for topic in response.topics:
-        append((topic.topic_id or ZERO_ID).bytes if by_id else encode_compact_bytes(topic.name or ""))
-        append(encode_uvarint(len(topic.partitions) + 1))
+        label = (topic.topic_id or ZERO_ID).int if by_id else topic.name or ""
+        out.append(_encode_topic_start(label, len(topic.partitions)))
         for result in topic.partitions:
             if result.record_errors or result.error_message is not None or result.current_leader:
-                append(_encode_result_with_errors_and_leader(version, result))
+                out.append(_encode_result_with_errors_and_leader(version, result))
             else:
-                append(
+                out.append(
                     _RESULT_9_PLAIN.pack(
                         result.index,
                         result.error_code,
@@ -143,10 +143,19 @@ def encode_produce_response(version: int, response: ProduceResponse) -> list[Buf
                         0,
                     )
                 )
-        append(b"\0")
-    append(INT32.pack(response.throttle_time_ms))
-    append(b"\0" if version < _ENDPOINTS else encode_endpoints(response.node_endpoints))
+        out.append(b"\0")
+    out.append(INT32.pack(response.throttle_time_ms))
+    out.append(
+        encode_endpoints(response.node_endpoints) if response.node_endpoints and version >= _ENDPOINTS else b"\0"
+    )
     return [b"".join(out)]
+
+
+@lru_cache(maxsize=256)
+def _encode_topic_start(name_or_id: str | int, partition_count: int) -> bytes:
+    """Encode what precedes the results of a topic. An id is a number here, because hashing a UUID is slow."""
+    label = encode_compact_bytes(name_or_id) if isinstance(name_or_id, str) else name_or_id.to_bytes(16, "big")
+    return label + encode_uvarint(partition_count + 1)
 
 
 def _encode_result_with_errors_and_leader(version: int, result: ProducePartitionResult) -> bytes:

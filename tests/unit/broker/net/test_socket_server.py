@@ -256,7 +256,7 @@ async def test_stop_does_not_wait_for_a_client_that_does_not_read() -> None:
     writer.write(b"\0\0\0\x01a")
     await reader.readexactly(1)
     await server.stop()
-    assert slots[0].closed
+    assert slots[0].connection.closed
     writer.transport.abort()
 
 
