@@ -256,16 +256,7 @@ def _append_partition_batch(
     shared = context.shared_round
     now_timestamp_ms = broker.clock.wall_ms() if shared is None else shared.now_timestamp_ms
     batch = validate_produced_batch(
-        partition_data.records,
-        api_version=context.api_version,
-        max_message_bytes=config.max_message_bytes,
-        now_timestamp_ms=now_timestamp_ms,
-        timestamp_before_max_ms=config.message_timestamp_before_max_ms,
-        timestamp_after_max_ms=config.message_timestamp_after_max_ms,
-        compacted="compact" in config.cleanup_policy,
-        log_append_time=config.message_timestamp_type == "LogAppendTime",
-        max_decompressed_message_bytes=config.max_decompressed_message_bytes,
-        partition=partition.topic_partition,
+        partition_data.records, context.api_version, partition.topic_partition, config, now_timestamp_ms
     )
     if config.compression_type != "producer":
         batch = _recompress_for_topic(batch, config)

@@ -303,7 +303,7 @@ def read_fetch_partition(
             except KafkaError as error:
                 code = _error_code_for_failed_read(log, target, error)
                 return FetchPartitionResponse(target.index, code)
-            response.batches, response.size = records
+            response.batches, response.size = records.batches, records.size
             if committed_only and records.batches:
                 # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after `end`.
                 end = records.batches[-1].next_offset

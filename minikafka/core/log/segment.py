@@ -11,7 +11,7 @@ from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from copy import copy
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
@@ -41,7 +41,7 @@ class AppendInfo(Struct, frozen=True):
     duplicate: bool = False  # appended before; log_append_time_ms is then the batch's timestamp
 
 
-class Slice(NamedTuple):
+class Slice(Struct, frozen=True):
     """Consecutive batches of a log, and their size in bytes."""
 
     batches: list[Batch]

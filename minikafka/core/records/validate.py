@@ -13,6 +13,7 @@ from collections.abc import Sequence
 
 from msgspec import Struct
 
+from minikafka.core.base.config import LogConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
 from minikafka.core.records.batch import (
@@ -67,31 +68,16 @@ _KEY_MISSING = "Compacted topic cannot accept message without key"
 
 
 def validate_produced_batch(
-    records: memoryview | None,
-    *,
-    api_version: int,
-    max_message_bytes: int,
-    now_timestamp_ms: int,
-    timestamp_before_max_ms: int,
-    timestamp_after_max_ms: int,
-    compacted: bool,
-    log_append_time: bool = False,
-    max_decompressed_message_bytes: int = _ARRAY_BYTES_MAX,
-    partition: TopicPartition | None = None,
+    records: memoryview | None, api_version: int, partition: TopicPartition, config: LogConfig, now_timestamp_ms: int
 ) -> Batch:
     """Return the batch that a producer sent to one partition, after validation.
 
     Args:
         records: the bytes as in the request; None counts as empty. An incomplete second batch is ignored.
         api_version: the version of the Produce request.
-        max_message_bytes: the topic's limit for a batch, header included.
-        now_timestamp_ms: wall-clock time.
-        timestamp_before_max_ms: how much older than now a record may be.
-        timestamp_after_max_ms: how far in the future its timestamp may be.
-        compacted: the topic is compacted, so each record needs a key.
-        log_append_time: the topic sets the timestamps, so the producer's are not checked.
-        max_decompressed_message_bytes: the topic's limit for each record of a compressed batch.
         partition: the partition that messages to clients name.
+        config: the topic's config, with the limits for sizes and timestamps.
+        now_timestamp_ms: wall-clock time.
 
     Raises:
         KafkaError: INVALID_RECORD; MESSAGE_TOO_LARGE; CORRUPT_MESSAGE, as in Kafka with a message
@@ -100,6 +86,7 @@ def validate_produced_batch(
             Kafka would find the error while it appends.
     """
     batch = parse_single_batch(records, api_version)
+    max_message_bytes = config.max_message_bytes
     if batch.base_offset or batch.size > max_message_bytes or crc32c(batch.view[ATTRIBUTES_POSITION:]) != batch.crc:
         raise _unacceptable_batch_error(batch, max_message_bytes)
     attributes = batch.attributes
@@ -114,17 +101,19 @@ def validate_produced_batch(
         or (not codec and batch.size < HEADER_BYTES + _RECORD_BYTES_MIN * count)
     ):
         raise _invalid_header_error(batch)
-    if codec and max_decompressed_message_bytes < _ARRAY_BYTES_MAX:
-        _check_record_sizes(batch, max_decompressed_message_bytes)
-    latest_ms = now_timestamp_ms + timestamp_after_max_ms
+    if codec and config.max_decompressed_message_bytes < _ARRAY_BYTES_MAX:
+        _check_record_sizes(batch, config.max_decompressed_message_bytes)
+    latest_ms = now_timestamp_ms + config.message_timestamp_after_max_ms
     # librdkafka writes 0 for records without a timestamp, and other producers leave -1.
     is_doubtful = not 0 < batch.max_timestamp_ms <= latest_ms or (
         batch.max_timestamp_ms != batch.base_timestamp_ms and _is_max_timestamp_impossible(batch)
     )
-    has_limit = timestamp_before_max_ms != _LONG_MAX
-    if compacted or attributes & LOG_APPEND_TIME_BIT or is_doubtful or has_limit:
-        bounds = (now_timestamp_ms - timestamp_before_max_ms, latest_ms)
-        _check_each_record(batch, None if log_append_time else bounds, compacted, partition)
+    before_max_ms = config.message_timestamp_before_max_ms
+    compacted = "compact" in config.cleanup_policy
+    if compacted or attributes & LOG_APPEND_TIME_BIT or is_doubtful or before_max_ms != _LONG_MAX:
+        # A topic with LogAppendTime sets the timestamps, so the producer's are not checked.
+        bounds = None if config.uses_log_append_time else (now_timestamp_ms - before_max_ms, latest_ms)
+        _check_each_record(batch, bounds, compacted, partition)
     return batch
 
 
@@ -205,7 +194,7 @@ def _correct_header_timestamps(batch: Batch, records: list[DecodedRecord]) -> No
 
 
 def _check_each_record(
-    batch: Batch, timestamp_bounds: tuple[int, int] | None, compacted: bool, partition: TopicPartition | None
+    batch: Batch, timestamp_bounds: tuple[int, int] | None, compacted: bool, partition: TopicPartition
 ) -> None:
     """Check each record, and correct the header.
 

@@ -11,17 +11,17 @@ through `codec`, which gives the same result more slowly.
 
 from __future__ import annotations
 
+from functools import lru_cache
 from struct import Struct
-
-from msgspec.structs import replace
+from uuid import UUID
 
 from minikafka.core.wire.codec import RequestHeader, decode_header, decode_request, encode_request
 from minikafka.core.wire.primitives import LENGTH_BYTES, FrameError, read_uvarint
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.core.wire.versions import request_is_flexible
+from minikafka.core.wire.versions import ApiKey, request_is_flexible
 
 _CLIENT_ID_POSITION = 8
-_NO_TAGGED_FIELDS = b"\0\0\0"  # of the partition, the topic and the request
+_TAG_COUNTS = 3  # the numbers of tagged fields of the partition, the topic and the request; a byte each if 0
 _NULL_PARTITION_BYTES = 5  # its index, and the size of null records
 
 
@@ -39,7 +39,7 @@ class SimilarProduceDecoder:
         self._request = request
         self._start = bytes(frame[:4])
         self._middle = _bytes_from_client_id_to_partition(header, request, frame)
-        self._layout = Struct(f">4si{len(self._middle)}si")
+        self._layout = _layout_up_to_records(len(self._middle))
 
     def decode(self, frame: memoryview) -> tuple[RequestHeader, ProduceRequest] | None:
         """Return the header and the request of a frame; None if it is malformed or not similar."""
@@ -54,7 +54,7 @@ class SimilarProduceDecoder:
         except (IndexError, FrameError):
             return None
         end = position + size - 1
-        if not size or frame[end:] != _NO_TAGGED_FIELDS:
+        if not size or len(frame) != end + _TAG_COUNTS or frame[-3] or frame[-2] or frame[-1]:
             return self._decode_whole(frame)
         header, request = self._header, self._request
         topic = request.topics[0]
@@ -80,13 +80,27 @@ class SimilarProduceDecoder:
 
 def _bytes_from_client_id_to_partition(header: RequestHeader, request: ProduceRequest, frame: memoryview) -> bytes:
     """Return the bytes that a later frame may repeat; none unless the request is flexible and has one partition."""
-    key, version = header.api_key, header.api_version
-    if len(request.topics) != 1 or len(request.topics[0].partitions) != 1 or not request_is_flexible(key, version):
+    version = header.api_version
+    topics = request.topics
+    if len(topics) != 1 or len(topics[0].partitions) != 1 or not request_is_flexible(ApiKey.PRODUCE, version):
         return b""
-    # The encoder knows where the partition begins. The frame may have other bytes for the same values.
-    topic = replace(request.topics[0], partitions=[ProducePartition(0, None)])
-    encoded = memoryview(b"".join(encode_request(key, version, 0, None, replace(request, topics=[topic]))))
-    own = encoded[LENGTH_BYTES : -_NULL_PARTITION_BYTES - len(_NO_TAGGED_FIELDS)]
-    body = own[decode_header(own).body_position :]
+    settings = (request.transactional_id, request.acks, request.timeout_ms)
+    body = _encode_body_before_partition(version, settings, topics[0].name, topics[0].topic_id)
     end = header.body_position + len(body)
+    # The frame may have other bytes for the same values, and then its partition may begin elsewhere.
     return bytes(frame[_CLIENT_ID_POSITION:end]) if frame[header.body_position : end] == body else b""
+
+
+@lru_cache(maxsize=256)
+def _encode_body_before_partition(
+    version: int, settings: tuple[str | None, int, int], name: str | None, topic_id: UUID | None
+) -> bytes:
+    request = ProduceRequest(*settings, [ProduceTopic(name, topic_id, [ProducePartition(0, None)])])
+    frame = b"".join(encode_request(ApiKey.PRODUCE, version, 0, None, request))[LENGTH_BYTES:]
+    return frame[decode_header(memoryview(frame)).body_position : -_NULL_PARTITION_BYTES - _TAG_COUNTS]
+
+
+@lru_cache(maxsize=256)
+def _layout_up_to_records(middle_bytes: int) -> Struct:
+    """Return the layout of key and version, correlation id, the repeated bytes and the partition's index."""
+    return Struct(f">4si{middle_bytes}si")

@@ -77,9 +77,9 @@ def test_read_at_a_compacted_offset_returns_the_next_batch() -> None:
     for number in range(5):
         put(log, ("k" if number < 4 else "last", str(number)))
     compact(log)
-    assert [batch.base_offset for batch in log.read(0, 10**6, 5, at_least_one=True)[0]] == [3, 4]
-    assert [batch.base_offset for batch in log.read(2, 10**6, 5, at_least_one=True)[0]] == [3, 4]
-    assert [batch.base_offset for batch in log.read(4, 10**6, 5, at_least_one=True)[0]] == [4]
+    assert [batch.base_offset for batch in log.read(0, 10**6, 5, at_least_one=True).batches] == [3, 4]
+    assert [batch.base_offset for batch in log.read(2, 10**6, 5, at_least_one=True).batches] == [3, 4]
+    assert [batch.base_offset for batch in log.read(4, 10**6, 5, at_least_one=True).batches] == [4]
 
 
 def test_read_in_a_compacted_segment_tail_continues_in_the_next_segment() -> None:

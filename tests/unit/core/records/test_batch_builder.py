@@ -15,6 +15,7 @@ from minikafka.core.records.batch_builder import build_batch, recompress
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.records.validate import validate_produced_batch
+from tests.support.builders import PARTITION, log_config
 
 with warnings.catch_warnings():
     # Its import leans on a deprecated function of the standard library.
@@ -86,15 +87,7 @@ def test_batches_built_by_client_libraries_are_accepted_and_decoded(builder: Any
     made = builder(2, int(codec), False, -1, -1, -1, 1 << 20)
     for offset in range(5):
         made.append(offset, 1_000 + offset, b"key", b"value" * 50, [("h", b"1")])
-    batch = validate_produced_batch(
-        memoryview(bytearray(made.build())),
-        api_version=9,
-        max_message_bytes=1 << 20,
-        now_timestamp_ms=2_000,
-        timestamp_before_max_ms=2**63 - 1,
-        timestamp_after_max_ms=3_600_000,
-        compacted=False,
-    )
+    batch = validate_produced_batch(memoryview(bytearray(made.build())), 9, PARTITION, log_config(), 2_000)
     assert decode_records(batch) == [
         DecodedRecord(offset, 1_000 + offset, b"key", b"value" * 50, (("h", b"1"),)) for offset in range(5)
     ]

@@ -13,23 +13,16 @@ from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.validate import RecordsRefused, validate_produced_batch
-from tests.support.builders import PARTITION, batch_of, record
+from tests.support.builders import PARTITION, batch_of, log_config, record
 
 NOW = 1_000_000
-UNLIMITED = 2**63 - 1
 
 
-def _validate(records: memoryview | bytes | None, **changes: Any) -> Batch:
-    limits: dict[str, Any] = {
-        "api_version": 9,
-        "max_message_bytes": 1_000_000,
-        "now_timestamp_ms": NOW,
-        "timestamp_before_max_ms": UNLIMITED,
-        "timestamp_after_max_ms": 3_600,
-        "compacted": False,
-    }
-    view = None if records is None else memoryview(records)
-    return validate_produced_batch(view, **(limits | changes))
+def _validate(records: memoryview | bytes | None, api_version: int = 9, **changes: Any) -> Batch:
+    config = log_config(**{"max_message_bytes": 1_000_000, "message_timestamp_after_max_ms": 3_600} | changes)
+    return validate_produced_batch(
+        None if records is None else memoryview(records), api_version, PARTITION, config, NOW
+    )
 
 
 def _refusal(records: memoryview | bytes | None, **changes: Any) -> KafkaError:
@@ -184,23 +177,23 @@ def test_timestamps_too_far_in_the_future_get_record_errors() -> None:
 
 
 def test_timestamps_too_far_in_the_past_get_record_errors() -> None:
-    error = _refusal(batch_of(NOW, NOW - 11).view, timestamp_before_max_ms=10)
+    error = _refusal(batch_of(NOW, NOW - 11).view, message_timestamp_before_max_ms=10)
     assert isinstance(error, RecordsRefused)
     assert [item.batch_index for item in error.record_errors] == [1]
-    assert _validate(batch_of(NOW, NOW - 10).view, timestamp_before_max_ms=10)
+    assert _validate(batch_of(NOW, NOW - 10).view, message_timestamp_before_max_ms=10)
 
 
 def test_records_without_a_timestamp_skip_the_timestamp_check() -> None:
-    assert _validate(batch_of(-1).view, timestamp_before_max_ms=10)
+    assert _validate(batch_of(-1).view, message_timestamp_before_max_ms=10)
 
 
 def test_log_append_time_skips_the_timestamp_check() -> None:
-    assert _validate(batch_of(NOW * 100).view, log_append_time=True)
+    assert _validate(batch_of(NOW * 100).view, message_timestamp_type="LogAppendTime")
 
 
 def test_compacted_topic_rejects_records_without_a_key() -> None:
     sent = build_batch([record(key=b"k"), record(key=None), record(key=b"")]).view
-    error = _refusal(sent, compacted=True, partition=PARTITION)
+    error = _refusal(sent, cleanup_policy=("compact",))
     assert error.code is ErrorCode.INVALID_RECORD
     assert "in topic partition orders-0')]" in str(error.message)
     assert isinstance(error, RecordsRefused)
@@ -217,7 +210,7 @@ def test_log_append_time_flag_is_cleared_on_a_create_time_topic() -> None:
 
 def test_producer_set_log_append_time_is_rejected_on_a_log_append_time_topic() -> None:
     sent = build_batch([record()], log_append_time_ms=9).view
-    assert _refusal(sent, log_append_time=True).code is ErrorCode.INVALID_TIMESTAMP
+    assert _refusal(sent, message_timestamp_type="LogAppendTime").code is ErrorCode.INVALID_TIMESTAMP
 
 
 @pytest.mark.parametrize("codec", [Codec.NONE, Codec.GZIP, Codec.ZSTD])
