@@ -31,7 +31,7 @@ __all__ = ["main"]
 
 HALVES: tuple[Callable[[Session], Iterator[Step]], ...] = (latency_steps, load_steps)
 IDLE_LOAD = 0.5
-STEPS_PER_SYSTEM = 16
+STEPS_PER_SYSTEM = 17
 RATIOS = {
     "3 replicas ÷ mock": ("minikafka", "mock"),
     "1 replica ÷ mock": ("minikafka1", "mock"),

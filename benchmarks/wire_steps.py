@@ -71,6 +71,7 @@ MEASURES = (
     Measure("latency", "one produce, a core each", "µs"),
     Measure("latency_shared", "one produce, on one core", "µs"),
     Measure("latency_idle_shared", "the same with 600 idle partitions", "µs"),
+    Measure("latency_beside_load", "one produce beside a saturating load with keys", "ms", 2),
     Measure("end_to_end", "end to end", "ms", 2),
     Measure("cpu_produce_1k", "processor time to store a million of 1 KiB", "s", 2),
     Measure("cpu_produce_keyed", "the same for 100 B with keys", "s", 2),
@@ -143,6 +144,12 @@ class Session:
             answer = self.client("latency", "single", *self.sampling(), cores=client)
         return {name: answer["p50_us"]}
 
+    def latency_beside_load(self) -> Figures:
+        """Single produces, while another client writes records with keys as fast as it can; nothing is pinned."""
+        self.system.create_topic("flooded", KEYED_PARTITIONS)
+        answer = self.client("latency-beside-load", "flooded", *self.sampling(), partitions=KEYED_PARTITIONS)
+        return {"latency_beside_load": answer["p50_us"] / 1000}
+
     def end_to_end(self) -> Figures:
         """Producer to parked consumer; nothing is pinned."""
         self.system.create_topic("path", PARTITIONS)
@@ -166,7 +173,7 @@ class Session:
 
 
 def latency_steps(session: Session) -> Iterator[Step]:
-    """What is measured on a system with little data, then with idle partitions."""
+    """What is measured on a system with little data, then with idle partitions, and then beside a load."""
     yield "topic", session.single
     alone, beside = session.broker_cores, session.client_cores
     yield "end to end", session.end_to_end
@@ -174,6 +181,7 @@ def latency_steps(session: Session) -> Iterator[Step]:
     yield "latency, one core", lambda: session.latency("latency_shared", alone, alone)
     yield "600 partitions", session.idle
     yield ("latency, idle, one core", lambda: session.latency("latency_idle_shared", alone, alone))
+    yield "latency beside a load", session.latency_beside_load
 
 
 def load_steps(session: Session) -> Iterator[Step]:

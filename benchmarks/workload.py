@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import multiprocessing
 import os
 import resource
 import statistics
@@ -19,6 +20,8 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from itertools import count
+from multiprocessing.synchronize import Event
 from typing import Any
 
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -28,6 +31,7 @@ from confluent_kafka.cimpl import NewTopic
 __all__ = ["Options", "main"]
 
 NS_PER_S = 1_000_000_000
+FLOOD_WARMUP_RECORDS = 200_000  # twice the default queue of the client, so that records have been acknowledged
 Answer = dict[str, Any]
 
 
@@ -254,6 +258,39 @@ def latency(options: Options) -> Answer:
     return latencies(pace.samples_ns)
 
 
+def flood(options: Options, is_flooding: Event) -> None:
+    """Write records with keys and default settings as fast as possible, until the process is killed or one fails."""
+    producer = Producer(
+        {**client_config(options), "delivery.report.only.error": True, "on_delivery": lambda *_: os._exit(1)}
+    )
+    value = os.urandom(options.size)
+    for i in count():
+        if i == FLOOD_WARMUP_RECORDS:
+            is_flooding.set()
+        try:
+            producer.produce(options.topic, value, b"customer-%d" % i)
+        except BufferError:
+            producer.poll(0.001)
+
+
+def latency_beside_load(options: Options) -> Answer:
+    """One record at a time, while a producer in another process floods the same topic."""
+    processes = multiprocessing.get_context("spawn")
+    is_flooding = processes.Event()
+    load = processes.Process(target=flood, args=(options, is_flooding))
+    load.start()
+    try:
+        if not is_flooding.wait(60):
+            raise TimeoutError("the load never began")
+        answer = latency(options)
+        if not load.is_alive():
+            raise RuntimeError("the load failed before the last sample")
+        return answer
+    finally:
+        load.kill()
+        load.join()
+
+
 def end_to_end(options: Options) -> Answer:
     """From produce() to the record in the hands of a consumer whose fetch is parked."""
     producer = Producer(client_config(options, acks="all", linger_ms=0))
@@ -292,6 +329,7 @@ MEASURES: dict[str, Callable[[Options], Answer]] = {
     "produce": produce,
     "consume": consume,
     "latency": latency,
+    "latency-beside-load": latency_beside_load,
     "end-to-end": end_to_end,
 }
 
