@@ -13,7 +13,7 @@ const REST_PER_WORK = 4; // following takes at most a fifth of the server's time
 
 export class Records {
   #model;
-  #options = readOptions(); // as they were submitted, so that half-typed ones never count
+  #options = takeOptions(); // as they were submitted, so that half-typed ones never count
   #text = ""; // the search text that the field last got from the URL
   #following = false;
   #search = null;
@@ -79,12 +79,8 @@ export class Records {
 
   /** Take the question from the form: its topic, partition and text go to the URL. */
   #ask(go, [topic = "", partition = ""] = selection().parts) {
-    const from = byId("from").value;
-    for (const [id, shown] of [["offset", from === "offset"], ["time", ["time", "before"].includes(from)]]) {
-      byId(id).closest("label").hidden = byId(id).disabled = !shown;
-    }
-    this.#following &&= from === "newest";
-    this.#options = readOptions();
+    this.#following &&= byId("from").value === "newest";
+    this.#options = takeOptions();
     this.#text = byId("text").value;
     go("records", topic, partition, this.#text);
     this.#dropSearch();
@@ -206,10 +202,14 @@ export class Records {
   }
 }
 
-/** Return the part of the question that is not in the URL. `missing` names a value that it still needs. */
-function readOptions() {
+/**
+ * Show the field that the start needs, and return the part of the question that is not in the URL.
+ * `missing` names the field's value if it is not valid yet.
+ */
+function takeOptions() {
   const from = byId("from").value;
   const field = { offset: byId("offset"), time: byId("time"), before: byId("time") }[from];
+  for (const input of [byId("offset"), byId("time")]) input.closest("label").hidden = input.disabled = input !== field;
   return {
     missing: field === undefined || field.validity.valid ? null : from === "offset" ? "an offset" : "a time",
     filter: {
