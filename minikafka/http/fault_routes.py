@@ -9,6 +9,7 @@ from msgspec.structs import asdict
 from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request, unknown_broker_error
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import ApiRequest
@@ -18,8 +19,16 @@ _FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional
 
 
 async def list_faults(call: ApiRequest) -> dict[str, Any]:
-    """Return the rules that can still fire."""
-    return {"faults": [_describe_fault(fault) for fault in call.cluster.faults]}
+    """Return the rules that can still fire, and the latest that have reached their limit."""
+    return {
+        "faults": [_describe_fault(fault) for fault in call.cluster.faults],
+        "spent": [_describe_fault(fault) for fault in _spent_faults(call)],
+    }
+
+
+def _spent_faults(call: ApiRequest) -> tuple[ActiveFault, ...]:
+    rules = brokers_of(call.cluster).traffic.rules
+    return () if rules is None else rules.spent
 
 
 async def add_fault(call: ApiRequest) -> dict[str, Any]:
@@ -43,7 +52,7 @@ async def add_fault(call: ApiRequest) -> dict[str, Any]:
 async def remove_fault(call: ApiRequest) -> dict[str, Any]:
     """Remove one rule."""
     number = call.given["fault"]
-    for fault in call.cluster.faults:
+    for fault in (*call.cluster.faults, *_spent_faults(call)):
         if fault.number == number:
             fault.remove()
             return {}
@@ -59,7 +68,7 @@ async def remove_faults(call: ApiRequest) -> dict[str, Any]:
 
 async def list_requests(call: ApiRequest) -> dict[str, Any]:
     """Return the newest requests of clients, newest last."""
-    filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker")}
+    filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker", "faulted")}
     with translate_cluster_errors(call):
         requests = call.cluster.requests.filter(**filters)
     return {
@@ -71,6 +80,7 @@ async def list_requests(call: ApiRequest) -> dict[str, Any]:
                 "broker": request.broker,
                 "topics": list(request.topics),
                 "answered": request.response is not None,
+                "acks": getattr(request.request, "acks", None),
                 "closed": request.closed,
                 "errors": [code.name for code in request.errors],
                 "faults": [repr(rule) for rule in request.faults],

@@ -320,9 +320,10 @@ FaultBody = defstruct(
 
 
 class FaultsBody(Fields):
-    """The rules that can still fire."""
+    """The rules that can still fire, and in `spent` up to ten that have reached their limit."""
 
     faults: list[FaultBody]  # type: ignore[valid-type]
+    spent: list[FaultBody]  # type: ignore[valid-type]
 
 
 class RecordedRequestBody(Fields):
@@ -334,6 +335,7 @@ class RecordedRequestBody(Fields):
     broker: Id
     topics: list[str]
     answered: Annotated[bool, openapi_description("False if the client got no response.")]
+    acks: Annotated[int | None, openapi_description("Of a Produce request. With 0, the client expects no response.")]
     closed: Annotated[str | None, openapi_description("Why the broker closed the connection instead.")]
     errors: Annotated[list[str], openapi_description("Names of the errors in the response.")]
     faults: Annotated[list[str], openapi_description("The faults that changed the request.")]
@@ -352,6 +354,7 @@ class RequestsQuery(Fields):
     client_id: Annotated[Name | None, openapi_description("The client's client.id.")] = None
     topic: Annotated[Name | None, openapi_description("Name of a topic in the request.")] = None
     broker: Annotated[Id | None, openapi_description("Id of the broker that got the request.")] = None
+    faulted: Annotated[bool, openapi_description("Only requests that a fault changed, which are kept longer.")] = False
     limit: Annotated[int, Meta(ge=1, le=1_000), openapi_description("Return only the newest ones.")] = 100
 
 

@@ -18,6 +18,7 @@ from minikafka.core.wire.versions import ApiKey
 
 # Requests that ask for topics or partitions without naming them all.
 _OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+_SPENT_MAX = 10
 
 
 class ActiveFault:
@@ -159,6 +160,7 @@ class FaultRules:
 
     Attributes:
         active: the rules that can still fire.
+        spent: the latest rules that have reached their limit, until they are removed.
     """
 
     def __init__(
@@ -167,6 +169,7 @@ class FaultRules:
         on_first_firing: Callable[[FaultRule, int, str | None], None] | None = None,
     ) -> None:
         self.active: tuple[ActiveFault, ...] = ()
+        self.spent: tuple[ActiveFault, ...] = ()
         self._on_first_firing = on_first_firing
         self._generator = generator
         self._count = 0
@@ -187,15 +190,17 @@ class FaultRules:
         """Apply a removed rule again, as it was at an earlier moment."""
         fault.resume_from(progress, self._generator(f"fault:{fault.number}"))
         self.active = (*(other for other in self.active if other is not fault), fault)
+        self.spent = tuple(other for other in self.spent if other is not fault)
 
     def remove(self, fault: ActiveFault) -> None:
         """Remove a rule, and release the requests that it holds."""
         self.active = tuple(other for other in self.active if other is not fault)
+        self.spent = tuple(other for other in self.spent if other is not fault)
         fault.release_held_requests()
 
     def clear(self) -> None:
         """Remove all rules."""
-        for fault in self.active:
+        for fault in (*self.active, *self.spent):
             self.remove(fault)
 
     def choose_faults(
@@ -240,7 +245,9 @@ class FaultRules:
                 injection.errors.append(matching)
                 free = [part for part in free if part not in (matching.parts or free)]
                 taken = not free and not matching.open_ended
-        self.active = tuple(fault for fault in self.active if not fault.exhausted or fault.rule.hold)
+        if spent := [fault for fault in self.active if fault.exhausted and not fault.rule.hold]:
+            self.active = tuple(fault for fault in self.active if fault not in spent)
+            self.spent = (*self.spent, *spent)[-_SPENT_MAX:]
         return injection
 
     def _report_if_first_firing(self, fault: ActiveFault, broker: int, client_id: str | None) -> None:

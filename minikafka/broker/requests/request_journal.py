@@ -32,6 +32,8 @@ BYTES_MAX = 8 << 20
 """Approximate memory of all requests and responses in the journal."""
 RECORDS_BYTES_MAX = 16 << 10
 """A request or response above this size is kept without its records."""
+FAULTED_MAX = 50
+"""Older requests that the journal keeps, because a fault rule changed them."""
 NO_REQUEST = -1
 """The API key of an entry for a connection that was closed without a readable request."""
 
@@ -43,13 +45,15 @@ class RequestJournal:
 
     Attributes:
         exchanges: the fields of `Exchange` for each request.
+        older_faulted: the newest of the removed requests that a fault rule changed, if they are small.
         is_complete: False once a request was removed, other than by a restore.
     """
 
-    __slots__ = ("_size", "exchanges", "is_complete")
+    __slots__ = ("_size", "exchanges", "is_complete", "older_faulted")
 
     def __init__(self) -> None:
         self.exchanges: deque[tuple[Any, ...]] = deque()
+        self.older_faulted: deque[tuple[Any, ...]] = deque(maxlen=FAULTED_MAX)
         self.is_complete = True
         self._size = 0
 
@@ -119,13 +123,17 @@ class RequestJournal:
         """Remove the oldest requests until the journal is within its limits."""
         exchanges = self.exchanges
         while len(exchanges) > ENTRIES_MAX or (self._size > BYTES_MAX and len(exchanges) > 1):
-            self._size -= exchanges.popleft()[-1]
+            _, _, _, _, faults, _, size = oldest = exchanges.popleft()
+            self._size -= size
+            if faults and size <= RECORDS_BYTES_MAX:
+                self.older_faulted.append(oldest)
             self.is_complete = False
 
     def clear(self) -> None:
         """Remove all requests."""
         self.is_complete = self.is_complete and not self.exchanges
         self.exchanges.clear()
+        self.older_faulted.clear()
         self._size = 0
 
     def begin_again(self) -> None:

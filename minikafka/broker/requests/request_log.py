@@ -249,16 +249,26 @@ class RequestLog(Sequence[RecordedRequest]):
         client_id: str | None = None,
         topic: str | None = None,
         broker: int | None = None,
+        faulted: bool = False,
     ) -> list[RecordedRequest]:
         """Return the requests that match all arguments, newest last.
+
+        Args:
+            faulted: return only the requests that a fault rule changed, including up to 50 that have left the log.
 
         Raises:
             ValueError: there is no such API.
         """
         key = None if api is None else parse_api_key(api)
+        exchanges = self._request_response_pairs()
+        if faulted:
+            # The brokers' thread may have moved a request since the first copy.
+            recent = [exchange for exchange in exchanges if exchange.faults]
+            older = (Exchange(*fields) for fields in tuple(self._journal.older_faulted))
+            exchanges = [each for each in older if not any(each.header is other.header for other in recent)] + recent
         return [
             request
-            for exchange in self._request_response_pairs()
+            for exchange in exchanges
             if key in (None, exchange.header.api_key)
             and client_id in (None, exchange.header.client_id)
             and broker in (None, exchange.broker)

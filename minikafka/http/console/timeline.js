@@ -1,10 +1,12 @@
 // The list of events, newest first. Equal changes of many partitions are one line.
 
-import { byId, clock, formatCount, h, syncChildren } from "./dom.js";
+import { byId, clock, formatCount, h, setText, syncChildren } from "./dom.js";
 
 const KEPT = 400;
 const SHOWN = 150;
 const TOGETHER = 3;
+// These faults and repairs arrive as changes of a broker's state.
+const PROCESS_FAULTS = ["crash", "pause", "resume", "restart"];
 
 const SENTENCES = {
   leader: (e) => {
@@ -92,6 +94,10 @@ function common(values) {
   return values.every((value) => value === values[0]) ? values[0] : undefined;
 }
 
+function isProcessFault({ kind, list }) {
+  return kind === "broker" && PROCESS_FAULTS.includes(list[0].reason);
+}
+
 function partitionName(event) {
   return `${event.topic}-${event.partition}`;
 }
@@ -136,9 +142,10 @@ export class Timeline {
     if (!force && this.#drawn === lines[0]) return;
     this.#drawn = lines[0];
     const kinds = byId("kinds").value.split(" ");
-    const wanted = kinds[0] === "" ? lines : lines.filter((line) => kinds.includes(line.kind));
+    const wanted = kinds[0] === "" ? lines : lines.filter((line) => kinds.includes(line.kind) || (kinds.includes("fault") && isProcessFault(line)));
     const items = wanted.slice(0, SHOWN).map((line) => [line.number, line]);
     syncChildren(byId("timeline"), items, makeLine, () => {});
+    setText(byId("no-events"), kinds[0] === "" ? "No events yet." : "No recent events of this type.");
     byId("no-events").hidden = items.length > 0;
   }
 
