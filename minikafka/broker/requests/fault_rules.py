@@ -245,10 +245,13 @@ class FaultRules:
                 injection.errors.append(matching)
                 free = [part for part in free if part not in (matching.parts or free)]
                 taken = not free and not matching.open_ended
+        self._retire_spent_rules()
+        return injection
+
+    def _retire_spent_rules(self) -> None:
         if spent := [fault for fault in self.active if fault.exhausted and not fault.rule.hold]:
             self.active = tuple(fault for fault in self.active if fault not in spent)
             self.spent = (*self.spent, *spent)[-_SPENT_MAX:]
-        return injection
 
     def _report_if_first_firing(self, fault: ActiveFault, broker: int, client_id: str | None) -> None:
         if fault.firings == 1 and self._on_first_firing is not None:

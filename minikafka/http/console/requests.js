@@ -1,55 +1,79 @@
 // Faults for single requests, and the newest requests of clients.
 
+import { act } from "./actions.js";
 import * as api from "./api.js";
-import { byId, count, formatCount, setText, showTable } from "./dom.js";
-import { attempt, errorText } from "./notices.js";
+import { byId, count, duration, formatCount, h, pill, showLine, showTable } from "./dom.js";
+import { errorText } from "./notices.js";
 import { Refresher } from "./refresher.js";
 
-const FAULT_HEADS = ["Fault", "API", "What happens", "Requests changed"];
-const REQUEST_HEADS = ["", "API", "Client", "Broker", "Topics", "Result"];
+const FAULT_HEADS = ["Fault", "Requests", "What happens", "Hits", "State", ""];
+const REQUEST_HEADS = ["API", "Client", "Broker", "Topics", "Result"];
 const SHOWN = 50;
-// Members of a fault that have columns of their own.
-const APART = ["id", "api", "fired"];
+const FILTERS = { topic: "for topic", partition: "partition", group: "of group", transactional_id: "of transaction", client_id: "from client", broker: "to broker" };
 
 export class Requests {
-  #refresher = new Refresher(
-    () => this.#load(),
-    (error) => setText(byId("requests-about"), errorText(error)),
-  );
+  #refresher = new Refresher(() => this.#load(), (error) => this.#fail(error));
 
   constructor() {
     byId("fault-form").addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#changeFaults(event.submitter, "Fault added", () => api.post("v1/faults", readFaultForm()));
+      this.#changeFaults("Add the fault", () => api.post("v1/faults", readFaultForm()), ({ id }) => `Fault ${id} added`);
     });
-    byId("clear-faults").addEventListener("click", (event) => {
-      this.#changeFaults(event.currentTarget, "Faults removed", () => api.remove("v1/faults"));
-    });
+    byId("fault-kind").addEventListener("change", offerErrorField);
+    offerErrorField(); // a browser restores the choice after a reload
+    byId("clear-faults").addEventListener("click", () => this.#changeFaults("Remove all faults", () => api.remove("v1/faults"), "Faults removed"));
+    byId("only-faulted").addEventListener("change", () => this.refresh());
   }
 
   refresh() {
     this.#refresher.refresh();
   }
 
-  async #changeFaults(button, what, work) {
-    await attempt(button, what, work, true);
+  async #changeFaults(label, work, done) {
+    await act(label, work, { done });
     this.refresh();
   }
 
   async #load() {
-    const { faults } = await api.get("v1/faults");
-    const { requests } = await api.get(`v1/requests?limit=${SHOWN}`);
-    setText(byId("requests-about"), requests.length === 0 ? "No request yet" : `The last ${formatCount(requests.length, "request")}`);
-    byId("clear-faults").disabled = faults.length === 0;
-    showTable("faults", FAULT_HEADS, faults.map(faultRow));
+    const faulted = byId("only-faulted").checked;
+    const { faults, spent } = await api.get("v1/faults");
+    const { requests } = await api.get(`v1/requests?limit=${SHOWN}&faulted=${faulted}`);
+    const noun = faulted ? "faulted request" : "request";
+    showLine("requests-about", requests.length === 0 ? `No ${noun} yet` : `The last ${formatCount(requests.length, noun)}, newest first`);
+    const all = [...faults, ...spent].sort((a, b) => a.id - b.id);
+    byId("clear-faults").disabled = all.length === 0;
+    showTable("faults", FAULT_HEADS, all.map((fault) => this.#faultRow(fault, spent.includes(fault))));
     showTable("requests", REQUEST_HEADS, requests.reverse().map(requestRow));
   }
+
+  /** Show an error instead of the tables, because old rows would pass for the present. */
+  #fail(error) {
+    for (const id of ["faults", "requests"]) showTable(id, [], []);
+    showLine("requests-about", errorText(error), true);
+  }
+
+  #faultRow(fault, isSpent) {
+    const label = `Remove fault ${fault.id}`;
+    const click = () => this.#changeFaults(label, () => api.remove(`v1/faults/${fault.id}`), `Fault ${fault.id} removed`);
+    return [
+      count(fault.id), describeTargets(fault), describeEffect(fault),
+      fault.times === null ? count(fault.fired) : `${count(fault.fired)} of ${count(fault.times)}`,
+      isSpent ? pill("spent") : pill("active", "warn"),
+      h("button", { type: "button", class: "link", "aria-label": label, click }, "Remove"),
+    ];
+  }
+}
+
+/** Only one kind of fault has an error. */
+function offerErrorField() {
+  byId("fault-error").disabled = byId("fault-kind").value !== "error";
 }
 
 /** Return the fault in the form. */
 function readFaultForm() {
   const text = (id) => (byId(id).value.trim() === "" ? null : byId(id).value.trim());
   const kind = byId("fault-kind").value;
+  if (kind === "error" && text("fault-error") === null) throw new Error("enter the name of an error, such as NOT_LEADER_OR_FOLLOWER");
   return {
     api: text("fault-api"),
     topic: text("fault-topic"),
@@ -60,19 +84,32 @@ function readFaultForm() {
   };
 }
 
-function faultRow(fault) {
-  const rule = Object.entries(fault)
-    .filter(([name, value]) => !APART.includes(name) && value !== null && value !== false)
-    .map(([name, value]) => (value === true ? name : `${name} ${value}`));
-  return [count(fault.id), fault.api ?? "any", rule.join(", "), count(fault.fired)];
+function describeTargets(fault) {
+  const filters = Object.entries(FILTERS).filter(([name]) => fault[name] !== null).map(([name, words]) => `${words} ${fault[name]}`);
+  const parts = [[fault.api ?? "any request", ...filters].join(" ")];
+  if (fault.nth !== null) parts.push(fault.times === null ? `only number ${count(fault.nth)}` : `from number ${count(fault.nth)} on`);
+  if (fault.chance_percent !== null) parts.push(`with a chance of ${fault.chance_percent} %`);
+  return parts.join(", ");
 }
 
-/** `index` counts from the newest request. */
-function requestRow(request, index) {
-  const result = request.answered ? request.errors.join(", ") || "ok" : "no response";
-  const broken = request.faults.length > 0 ? " (by a fault)" : "";
+function describeEffect({ error, drop, hold, delay_ms: delayMs, throttle_ms: throttleMs, after }) {
+  const message = after ? "the response" : "the request";
+  if (error !== null) return after ? `takes effect, but gets ${error}` : `gets ${error}`;
+  if (drop) return `${message} is lost`;
+  if (hold) return `${message} waits until you remove the fault`;
+  if (delayMs !== null) return `${message} is delayed by ${duration(delayMs)}`;
+  return `the client is throttled for ${duration(throttleMs)}`;
+}
+
+function requestRow(request) {
   return [
-    index + 1, `${request.api} v${request.version}`, request.client_id || "–", `broker ${request.broker}`,
-    request.topics.join(", ") || "–", `${result}${broken}`,
+    request.api === "" ? "–" : `${request.api} v${request.version}`, request.client_id || "–", count(request.broker),
+    request.topics.join(", ") || "–", `${describeResult(request)}${request.faults.length > 0 ? " (by a fault)" : ""}`,
   ];
+}
+
+function describeResult({ answered, errors, closed, acks, faults }) {
+  if (answered) return errors.join(", ") || "ok";
+  if (closed !== null) return `connection closed: ${closed}`;
+  return acks === 0 && faults.length === 0 ? "acks=0 expects no response" : "no response";
 }
