@@ -406,7 +406,7 @@ def test_console_of_a_secured_cluster_opens_from_the_url_on_the_terminal(page: A
 def test_console_adds_a_fault_rule_and_shows_the_affected_request(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
-    """The producer gets the error, and the fault is gone after one request."""
+    """The producer gets the error, and the fault is spent after one request."""
     opened(page, up, "requests")
     page.fill("#fault-error", "INVALID_RECORD")
     page.fill("#fault-topic", "payments")
@@ -417,7 +417,7 @@ def test_console_adds_a_fault_rule_and_shows_the_affected_request(
     refused = page.request.post(f"{up.url}/v1/topics/payments/partitions/0/records", data=body)
     assert refused.json()["error"]["name"] == "INVALID_RECORD"
     page.wait_for_selector("#requests >> text=INVALID_RECORD (by a fault)")
-    page.wait_for_selector("#faults >> text=INVALID_RECORD", state="detached")
+    page.wait_for_selector("#faults tr:has-text('INVALID_RECORD') >> text=spent")
 
 
 def test_history_view_shows_a_crash_and_the_new_leader(page: Any, shot: Callable[[str], None]) -> None:

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from minikafka import sim
+from tests.browser.test_console_picture import printed_text, save
 
 pytestmark = pytest.mark.browser
 
@@ -29,7 +30,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return the file with the picture; Playwright's own event loop occupies this thread."""
 
     def picture() -> str:
-        return sim.run(scenario, seed=1, topics={"orders": 1}).picture("A crash")
+        return sim.run(scenario, seed=1, topics={"orders": 1}).picture("A crash\x01<b>")
 
     with ThreadPoolExecutor(1) as threads:
         text = threads.submit(picture).result()
@@ -40,7 +41,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def test_simulation_diagram_traces_a_record_and_supports_search_zoom_and_download(page: Any, file: Path) -> None:
     page.goto(file.as_uri())
-    assert page.inner_text("h1") == "A crash"
+    assert page.inner_text("h1") == "A crash\x01<b>"
     assert page.locator("#drawing").get_by_text("broker 3", exact=True).count() == 1
     assert "stored it as orders-0@0" in page.inner_text("#story")
     assert "lost power" in page.inner_text("#story")
@@ -54,4 +55,11 @@ def test_simulation_diagram_traces_a_record_and_supports_search_zoom_and_downloa
     for button, ending in (("#svg", ".svg"), ("#png", ".png")):
         with page.expect_download() as download:
             page.click(button)
-        assert download.value.suggested_filename == f"A-crash{ending}"
+        assert download.value.suggested_filename == f"A-crash-b-{ending}"
+
+
+def test_saved_diagram_has_its_title_legend_and_faults(page: Any, file: Path) -> None:
+    page.goto(file.as_uri())
+    text = printed_text(save(page, "SVG"))
+    for words in ("A crash\\u0001<b>", "Leader and ISR of orders-0", "has the record", "lost power"):
+        assert words in text

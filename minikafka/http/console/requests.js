@@ -110,6 +110,7 @@ function requestRow(request) {
 
 function describeResult({ answered, errors, closed, acks, faults }) {
   if (answered) return errors.join(", ") || "ok";
-  if (closed !== null) return `connection closed: ${closed}`;
+  // A fault gives itself as the reason, in Python's notation.
+  if (closed !== null) return faults.length > 0 ? "connection closed" : `connection closed: ${closed}`;
   return acks === 0 && faults.length === 0 ? "acks=0 expects no response" : "no response";
 }
