@@ -54,7 +54,7 @@ class Controls:
         self.page.fill("#log-value", value)
         self.page.select_option("#log-acks", str(acks))
         self.press("#log-value")
-        self.page.wait_for_selector(f"#log-written:text-is('Acknowledged at offset {offset}.')")
+        self.page.wait_for_selector(f"#log-written:has-text('Acknowledged at offset {offset} (')")
 
     def cut(self, leader: int, *followers: int) -> None:
         self.press("#log-choice .cut")

@@ -219,14 +219,16 @@ function lostShapes({ start_offset: start, end_offset: end, committed_count: com
 function drawReaders({ last_stable_offset: stable, groups, has_all_groups: hasAll }, axis) {
   const rows = [["stable", [stable, stable === null ? "last stable offset unknown: no leader is running" : `last stable offset ${count(stable)}`]]];
   for (const { group_id: group, committed_offset: offset } of groups.slice(0, GROUPS_MAX)) {
-    rows.push([`group ${group}`, [offset, `${group} committed ${count(offset)}`]]);
+    rows.push([`group ${group}`, [offset, group, ` committed ${count(offset)}`]]);
   }
   if (groups.length > GROUPS_MAX) rows.push(["more", [null, `and ${count(groups.length - GROUPS_MAX)} more groups`]]);
   if (!hasAll) rows.push(["missing", [null, "groups may be missing: a coordinator is not available"]]);
-  syncChildren(byId("readers"), rows, () => h("li"), (row, [offset, text]) => {
+  // A long text is cut before its end, which has the group's offset.
+  syncChildren(byId("readers"), rows, () => h("li", {}, h("span"), h("span")), (row, [offset, text, end = ""]) => {
     const x = offset === null ? 0 : axis.x(offset);
-    setText(row, text);
-    setAttribute(row, "title", text);
+    setText(row.firstChild, text);
+    setText(row.lastChild, end);
+    setAttribute(row, "title", row.textContent);
     setAttribute(row, "data-side", offset === null ? null : x > 50 ? "left" : "right");
     row.style.setProperty("--x", `${x}%`);
   });

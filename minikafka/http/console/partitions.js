@@ -120,7 +120,7 @@ export class Partitions {
       ...ids.map((id) => {
         const [word, tone] = brokerStatus(this.#model.brokers.get(id));
         const name = this.#roomy ? `broker ${id}` : String(id);
-        return [`b${id}`, word === "up" ? name : `${id} ${word}`, "broker-name", tone];
+        return [`b${id}`, word === "up" ? name : `${name}: ${word}`, "broker-name", tone];
       }),
       ["hw", this.#roomy ? "watermark" : "offset", "right", ""],
       ["rate", "rate", "right rate", ""],

@@ -3,7 +3,7 @@
 import { act } from "./actions.js";
 import * as api from "./api.js";
 import { openDialog, showQuestion } from "./dialogs.js";
-import { byId, count, moment, setText, showLine } from "./dom.js";
+import { byId, clock, count, moment, setText, showLine } from "./dom.js";
 import { CONTENTS, detailLimit, drawLogs, formatOffsets } from "./lanes.js";
 import { errorText } from "./notices.js";
 import { makeDetails } from "./record.js";
@@ -146,7 +146,7 @@ function write({ topic, number }) {
   act("Write", () => api.post(api.topicPath(topic, "/records"), body), {
     line: "log-written",
     most: WAITING_WRITES_MAX,
-    done: ({ offset }) => (offset < 0 ? "Sent without acknowledgement." : `Acknowledged at offset ${count(offset)}.`),
+    done: ({ offset }) => (offset < 0 ? "Sent without acknowledgement." : `Acknowledged at offset ${count(offset)} (${clock(Date.now())}).`),
   });
 }
 

@@ -104,8 +104,13 @@ function describeEffect({ error, drop, hold, delay_ms: delayMs, throttle_ms: thr
 function requestRow(request) {
   return [
     request.api === "" ? "–" : `${request.api} v${request.version}`, request.client_id || "–", count(request.broker),
-    request.topics.join(", ") || "–", `${describeResult(request)}${request.faults.length > 0 ? " (by a fault)" : ""}`,
+    request.topics.join(", ") || "–", `${describeResult(request)}${describeCause(request)}`,
   ];
+}
+
+function describeCause({ answered, errors, faults }) {
+  if (faults.length === 0) return "";
+  return answered && errors.length === 0 ? " (slowed by a fault)" : " (by a fault)";
 }
 
 function describeResult({ answered, errors, closed, acks, faults }) {
