@@ -95,7 +95,7 @@ def main() -> int:
     FOLDER.mkdir(exist_ok=True)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=ARGUMENTS)
-        page = browser.new_page(viewport={"width": 1440, "height": 690})
+        page = browser.new_page(viewport={"width": 1440, "height": 750})
         unclean_election(page)
         record_search(page)
         browser.close()

@@ -66,15 +66,15 @@ export class LiveSteps {
 
   setLeader(at, data) {
     const { index, name, state } = this.ensurePartition(data);
-    Object.assign(state, { leader: data.leader ?? -1, epoch: data.leader_epoch, isr: data.isr ?? state.isr, unclean: data.reason === "unclean" });
+    Object.assign(state, { leader: data.leader ?? -1, epoch: data.leader_epoch, isr: data.isr ?? state.isr });
     const text = data.text ?? (state.leader < 0 ? `${name} has no leader` : `broker ${state.leader} leads ${name}`);
-    this.addChange(at, "elected", text, { broker: state.leader, partition: index, epoch: state.epoch, isr: state.isr, unclean: state.unclean });
+    this.addChange(at, "elected", text, { broker: state.leader, partition: index, epoch: state.epoch, isr: state.isr, unclean: data.reason === "unclean" });
   }
 
   setIsr(at, data) {
     const { index, state } = this.ensurePartition(data);
     state.isr = data.isr;
-    this.addChange(at, "isr", data.text, { broker: state.leader, partition: index, isr: data.isr, unclean: state.unclean });
+    this.addChange(at, "isr", data.text, { broker: state.leader, partition: index, isr: data.isr });
   }
 
   /** Add a change of a broker's state. An event has the server's sentence; a state that is found has none. */

@@ -11,6 +11,8 @@ const [TICK_GAP, FINE_TICK_GAP] = [72, 110]; // a fraction of a second has a lon
 const ROWS = { badge: 12, leader: 24, way: 29, isr: 36, loss: 53 };
 // The viewer of a saved file may have a wider font than this browser.
 const FONT_RESERVE = 1.08;
+const PARAGRAPH_LETTERS_MAX = 800; // a client's id can have 32,767
+const GAP_LABEL = "not connected";
 // The fills and strokes are variables of picture.css.
 const COLOURS = Object.fromEntries(
   ["leader", "isr", "down", "paused", "bad", "way", "dim", "line", "back", "text"].map((name) => [name, `var(--picture-${name})`]),
@@ -149,6 +151,11 @@ class Drawing {
     return Math.round(10 * (LEFT + ((at - from) / (to - from)) * (width - LEFT - RIGHT))) / 10;
   }
 
+  /** Return the left and right edge of the visible part of a period. */
+  #edges(from, to) {
+    return [Math.max(LEFT, this.#x(from)), Math.min(this.#scene.width - RIGHT, this.#x(to))];
+  }
+
   #y(broker) {
     return this.#lanesTop + LANE * (1 + this.#scene.brokers.indexOf(broker));
   }
@@ -184,7 +191,7 @@ class Drawing {
 
   /** Draw a symbol of the legend as a bar from one time to another. */
   #bar(symbol, from, to, y, height, about) {
-    const [left, right] = [Math.max(LEFT, this.#x(from)), Math.min(this.#scene.width - RIGHT, this.#x(to))];
+    const [left, right] = this.#edges(from, to);
     if (right <= left) return;
     const made = SYMBOLS[symbol](0, 0);
     for (const [name, value] of Object.entries({ x: left, y, width: Math.max(1, right - left), height })) made.setAttribute(name, value);
@@ -209,14 +216,20 @@ class Drawing {
   /** Cover the bars, which only repeat the last known state. */
   #gaps() {
     const height = (1 + this.#scene.brokers.length) * LANE;
-    for (const { from, to } of this.#scene.gaps) this.#bar("unknown: not connected", from, to, this.#lanesTop, height, "not connected");
+    for (const { from, to } of this.#scene.gaps) {
+      this.#bar("unknown: not connected", from, to, this.#lanesTop, height, GAP_LABEL);
+      const [left, right] = this.#edges(from, to);
+      const place = { x: (left + right) / 2, y: this.#lanesTop + ROWS.way + 5, "text-anchor": "middle" };
+      if (widthOf(GAP_LABEL) < right - left) this.#add("text", { ...place, fill: COLOURS.text }, GAP_LABEL);
+    }
   }
 
   #roles() {
     const { partition } = this.#scene;
+    let symbol = "leader";
     for (const [step, end] of this.#spans((each) => each.partition === partition && (each.kind === "elected" || each.kind === "isr"))) {
       for (const broker of step.isr) this.#bar("in the ISR", step.at, end, this.#y(broker) + ROWS.isr, 8, `ISR: ${step.isr.join(", ")}`);
-      const symbol = step.unclean ? "leader by an unclean election" : "leader";
+      if (step.kind === "elected") symbol = step.unclean ? "leader by an unclean election" : "leader";
       if (step.broker >= 0) this.#bar(symbol, step.at, end, this.#y(step.broker) + ROWS.leader, 10, sentence(step));
     }
   }
@@ -276,7 +289,8 @@ class Drawing {
   // --- text --------------------------------------------------------------------------------------
 
   #paragraph(text, x, { size = 12, weight = 400, fill = COLOURS.text } = {}) {
-    for (const line of wrap(text, (part) => widthOf(part, size, weight) <= this.#scene.width - x - MARGIN)) {
+    const kept = text.length > PARAGRAPH_LETTERS_MAX ? `${text.slice(0, PARAGRAPH_LETTERS_MAX).toWellFormed()}…` : text;
+    for (const line of wrap(kept, (part) => widthOf(part, size, weight) <= this.#scene.width - x - MARGIN)) {
       this.#bottom += LINE;
       this.#add("text", { x, y: this.#bottom - 4, fill, "font-size": size, "font-weight": weight }, line);
     }

@@ -19,7 +19,7 @@ function h(tag, attributes = {}, ...children) {
 }
 
 function isBad(step) {
-  return ENDS.includes(step.kind) || LOST.includes(step.kind) || (step.unclean && step.kind === "elected") || step.kind === "fault";
+  return ENDS.includes(step.kind) || LOST.includes(step.kind) || step.unclean || step.kind === "fault";
 }
 
 function secondsBetween(from, to) {
