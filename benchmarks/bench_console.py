@@ -1,10 +1,10 @@
 """How much processor time and memory does an open console cost?
 
 Two clusters run side by side and get the same records at the same moments, so that a change in the
-machine's speed affects both. Chromium shows the console of one. Retention keeps the logs from
-growing. `MINIKAFKA_CHROMIUM` names the browser.
+machine's speed affects both. Chromium then opens the console of one; the first row shows how much the
+two differ without it. Retention keeps the logs from growing. `MINIKAFKA_CHROMIUM` names the browser.
 
-    python -m benchmarks.bench_console [--minutes 10] [--view cluster] [--partitions 1000] [--rate 5000]
+    python -m benchmarks.bench_console [--minutes 10] [--view cluster] [--partitions 1000] [--rate 4000]
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ TOPIC = "many"
 TICK_S = 0.1
 RETENTION_S = 10
 WARM_UP_S = 3 * RETENTION_S
-"""Until then, the logs and the page's history are still filling."""
+"""Until then, the page's history is still filling."""
 ROWS = 5
 TIMEOUT_S = 60
 
@@ -42,7 +42,7 @@ class Sample(NamedTuple):
     records: int
     processor_s: tuple[float, ...]
     resident_mib: tuple[float, ...]
-    heap_mib: float
+    heap_mib: float | None
 
 
 @contextmanager
@@ -78,7 +78,8 @@ class Load:
         self._per_tick = round(rate * TICK_S)
         self._failures: list[KafkaError] = []
         # Only the flush sends, so that the batches are the same for all clusters.
-        config = {"linger.ms": 1000, "delivery.report.only.error": True, "on_delivery": self._note_failure}
+        config = {"linger.ms": 1000, "log_level": 0, "delivery.report.only.error": True}
+        config |= {"on_delivery": self._note_failure}
         self._producers = [Producer({"bootstrap.servers": up.bootstrap, **config}) for up in clusters]
 
     def _note_failure(self, error: KafkaError, _: Message) -> None:
@@ -98,17 +99,18 @@ class Load:
             time.sleep(max(0.0, began + tick * TICK_S - time.monotonic()))
 
 
-def measure(clusters: Sequence[Up], page: Any, load: Load, seconds: float) -> Iterator[Sample]:
-    """Yield a sample after the warm-up, and after each part of the time."""
-    devtools = page.context.new_cdp_session(page)
+def measure(clusters: Sequence[Up], load: Load, parts_s: Sequence[float], page: Any = None) -> Iterator[Sample]:
+    """Run the load, and yield a sample after each part of the time."""
+    devtools = None if page is None else page.context.new_cdp_session(page)
     pids = [up.process.pid for up in clusters]
-    for part_s in (WARM_UP_S, *[seconds / ROWS] * ROWS):
+    for part_s in parts_s:
         load.run(part_s)
-        devtools.send("HeapProfiler.collectGarbage")
-        heap_mib = devtools.send("Runtime.getHeapUsage")["usedSize"] / 2**20
-        yield Sample(
-            time.monotonic(), load.records, tuple(map(cpu_seconds, pids)), tuple(map(resident_mib, pids)), heap_mib
-        )
+        heap_mib = None
+        if devtools is not None:
+            devtools.send("HeapProfiler.collectGarbage")
+            heap_mib = devtools.send("Runtime.getHeapUsage")["usedSize"] / 2**20
+        processor_s = tuple(map(cpu_seconds, pids))
+        yield Sample(time.monotonic(), load.records, processor_s, tuple(map(resident_mib, pids)), heap_mib)
 
 
 def describe(first: Sample, last: Sample) -> list[str]:
@@ -118,21 +120,26 @@ def describe(first: Sample, last: Sample) -> list[str]:
         1e6 * (end - start) / records for start, end in zip(first.processor_s, last.processor_s, strict=True)
     )
     rate = records / (last.seconds - first.seconds)
-    memory = (f"{mib:.1f}" for mib in (*last.resident_mib, last.heap_mib))
+    memory = ("" if mib is None else f"{mib:.1f}" for mib in (*last.resident_mib, last.heap_mib))
     return [f"{rate:,.0f}", f"{alone:.1f}", f"{watched:.1f}", f"{watched / alone - 1:+.1%}", *memory]
 
 
 def main(
-    minutes: Annotated[float, typer.Option(min=0.1, help="duration, after a warm-up of 30 s")] = 10,
+    minutes: Annotated[float, typer.Option(min=0.1, help="duration, after a minute of preparation")] = 10,
     view: Annotated[str, typer.Option(help="the view that is shown, as in its URL")] = "cluster",
     partitions: Annotated[int, typer.Option(min=1, max=1_000, help="partitions, of three replicas each")] = 1_000,
-    rate: Annotated[int, typer.Option(min=10, help="records per second")] = 5_000,
+    rate: Annotated[int, typer.Option(min=10, help="records per second")] = 4_000,
 ) -> None:
     """Compare a cluster without a console and one with it."""
-    with cluster(partitions) as alone, cluster(partitions) as watched, console(watched, view) as page:
-        samples = list(measure((alone, watched), page, Load((alone, watched), partitions, rate), 60 * minutes))
+    with cluster(partitions) as alone, cluster(partitions) as watched:
+        both = (alone, watched)
+        load = Load(both, partitions, rate)
+        before = list(measure(both, load, [RETENTION_S, 2 * RETENTION_S]))
+        with console(watched, view) as page:
+            samples = list(measure(both, load, [WARM_UP_S, *[60 * minutes / ROWS] * ROWS], page))
     processor = ("µs per record, alone", "with console", "added")
     table = table_of("until minute", "records/s", *processor, "MiB, alone", "with console", "page's heap, MiB")
+    table.add_row("no console yet", *describe(*before))
     for row, pair in enumerate(pairwise(samples), 1):
         table.add_row(f"{minutes * row / ROWS:g}", *describe(*pair))
     table.add_row("whole run", *describe(samples[0], samples[-1]))

@@ -1,14 +1,16 @@
 // The brokers with their states and buttons, and the links between them.
 
+import { act } from "./actions.js";
 import * as api from "./api.js";
-import { askToConfirm } from "./dialogs.js";
+import { confirmAction, openDialog } from "./dialogs.js";
 import { byId, formatCount, flash, h, syncChildren, pill, setAttribute, setText } from "./dom.js";
 import { makeMenu } from "./menu.js";
-import { attempt } from "./notices.js";
+import { brokerTarget } from "./targets.js";
 
 const COMMON_FAULTS = ["stop", "crash", "restart", "pause", "resume"];
 const LINK_WORDS = { partition: "cut", set_link: "slow" };
 const CHIPS_MAX = 8;
+const SIDES = ["a", "b"];
 let faults = [];
 
 /** Fetch the faults that a broker can have. */
@@ -65,7 +67,8 @@ function fillBroker(card, model, id, leads) {
   setAttribute(parts.state, "data-tone", tone);
   parts.controller.hidden = !model.connected || model.controller !== id;
   parts.frozen.hidden = !broker.frozen;
-  setText(parts.leads, model.connected && model.whyTopicsAreUnknown === null ? `leads ${formatCount(leads, "partition")}` : "");
+  parts.leads.hidden = !model.connected || model.whyTopicsAreUnknown !== null;
+  setText(parts.leads, `leads ${formatCount(leads, "partition")}`);
   setText(parts.address, broker.host === null ? "" : `${broker.host}:${broker.port}`);
   fillFaults(parts.faults, id, broker);
 }
@@ -83,23 +86,20 @@ export function fillFaults(element, id, { state, frozen }) {
   const hadFocus = element.contains(document.activeElement);
   const needless = frozen ? "freeze-metadata" : "thaw-metadata";
   const applies = ({ route, states }) => states.includes(state) && route !== needless;
-  const acts = faults.filter(applies).map((fault) => [fault.route, fault]);
-  const common = acts.filter(([route]) => COMMON_FAULTS.includes(route));
-  syncChildren(buttons, common, (act) => makeFaultButton(id, act), () => {});
-  syncChildren(menu, acts.filter((act) => !common.includes(act)), (act) => makeFaultButton(id, act), () => {});
+  const all = faults.filter(applies).map((fault) => [fault.route, fault]);
+  element.hidden = all.length === 0;
+  const isCommon = ([route]) => COMMON_FAULTS.includes(route);
+  syncChildren(buttons, all.filter(isCommon), (fault) => makeFaultButton(id, fault), () => {});
+  syncChildren(menu, all.filter((item) => !isCommon(item)), (fault) => makeFaultButton(id, fault), () => {});
   // A fault replaces its own button, and the keyboard must not lose its place.
   if (hadFocus && !element.contains(document.activeElement)) buttons.firstElementChild?.focus();
 }
 
 function makeFaultButton(id, { label, route, summary, erases }) {
-  const button = h("button", {
-    type: "button", title: summary, "data-act": route, "aria-label": `${label} broker ${id}`,
-    click: async () => {
-      if (erases && !(await askToConfirm(`Broker ${id}`, summary, label))) return;
-      attempt(button, `Broker ${id}: ${label}`, () => api.post(`v1/brokers/${id}/${route}`));
-    },
-  }, label);
-  return button;
+  const title = `${label} broker ${id}`;
+  const save = () => api.post(`v1/brokers/${id}/${route}`);
+  const click = () => (erases ? confirmAction({ title, about: summary, yes: label, target: brokerTarget(id), save }) : act(title, save));
+  return h("button", { type: "button", title: summary, "data-act": route, "aria-label": title, click }, label);
 }
 
 // --- links -----------------------------------------------------------------------------------
@@ -136,33 +136,29 @@ function formatLinks(linkFaults) {
 
 /** Add the listeners for links. */
 export function startLinks(model) {
-  const dialog = byId("cut-dialog");
-  const sides = ["a", "b"];
   const onClick = (selector, work) => document.querySelectorAll(selector).forEach((button) => button.addEventListener("click", work));
-  onClick(".heal", (event) => {
-    attempt(event.currentTarget, "Links healed", () => api.post("v1/network/heal"), true);
-  });
-  onClick(".cut", () => {
-    for (const side of sides) {
-      byId(`side-${side}`).replaceChildren(...model.brokerIds().map((id) => {
-        const box = h("input", { type: "checkbox", value: id });
-        return h("label", { class: "check" }, box, `Broker ${id}`);
-      }));
-    }
-    check();
-    dialog.showModal();
-  });
+  onClick(".heal", () => act("Heal links", () => api.post("v1/network/heal"), { done: "Links healed" }));
+  onClick(".cut", () => openDialog("cut-dialog", {
+    title: "Cut links between brokers",
+    fill: (signal) => fillSides(model, signal),
+    read: () => ({ a: checkedBrokers("a"), b: checkedBrokers("b"), oneway: byId("oneway").checked }),
+    save: (body) => api.post("v1/network/partition", body),
+    done: "Links cut",
+  }));
+}
+
+function fillSides(model, signal) {
+  const dialog = byId("cut-dialog");
+  for (const side of SIDES) {
+    byId(`side-${side}`).replaceChildren(...model.brokerIds().map((id) =>
+      h("label", { class: "check" }, h("input", { type: "checkbox", value: id }), `Broker ${id}`)));
+  }
   const check = () => {
-    const [a, b] = sides.map(checkedBrokers);
-    const sound = a.length > 0 && b.length > 0 && !a.some((id) => b.includes(id));
-    dialog.querySelector("[type=submit]").disabled = !sound;
+    const [a, b] = SIDES.map(checkedBrokers);
+    dialog.querySelector("[type=submit]").disabled = a.length === 0 || b.length === 0 || a.some((id) => b.includes(id));
   };
-  dialog.addEventListener("change", check);
-  dialog.querySelector("form").addEventListener("submit", () => {
-    const [a, b] = sides.map(checkedBrokers);
-    const body = { a, b, oneway: byId("oneway").checked };
-    attempt(byId("cut"), "Links cut", () => api.post("v1/network/partition", body), true);
-  });
+  dialog.addEventListener("change", check, { signal });
+  check();
 }
 
 function checkedBrokers(side) {

@@ -116,7 +116,7 @@ export class LiveSteps {
     const moves = this.#moves.get(index);
     moves.push(made);
     const most = Math.min(MOVES_MAX, ALL_MOVES_MAX / this.#moves.size);
-    if (moves.length > most) moves.splice(0, moves.length - Math.floor(most / 2));
+    while (moves.length > most) moves.shift();
   }
 }
 

@@ -5,6 +5,7 @@ import { byId, clock, formatCount, h, setText, syncChildren } from "./dom.js";
 const KEPT = 400;
 const SHOWN = 150;
 const TOGETHER = 3;
+const PIECES_MS = 1_000;
 // These faults and repairs arrive as changes of a broker's state.
 const PROCESS_FAULTS = ["crash", "pause", "resume", "restart"];
 
@@ -135,6 +136,11 @@ export class Timeline {
     }
     for (const [key, list] of byKind) this.#addLines(key, list);
     this.#lines.splice(KEPT);
+    // A line can stand for a thousand events, and needs all of them only while more of its time can arrive.
+    const completeMs = this.#lines[0]?.timeMs - PIECES_MS;
+    for (const line of this.#lines) {
+      if (line.key !== null && line.timeMs < completeMs) Object.assign(line, { key: null, list: line.list.slice(0, 1) });
+    }
   }
 
   draw(force = false) {

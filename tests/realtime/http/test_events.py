@@ -194,3 +194,35 @@ async def test_released_event_kinds_keep_their_order_and_meaning() -> None:
         await events_feed.close()
     assert [event.kind for event in sent if event.kind in ("leader", "isr", "fault")] == ["leader", "isr"] * 2
     assert [event.data["name"] for event in sent if event.kind == "injection"] == ["stop", "stop", "replace_disk"]
+
+
+async def test_state_event_follows_each_change_with_all_offsets_but_only_on_request() -> None:
+    async with serving(3) as api:
+        await api.cluster.create_topic("orders", partitions=2)
+        asked = api.session.get("/v1/events?state=true&offsets=true")
+        async with asked as one, api.session.get("/v1/events") as other:
+            stream, plain = events(one), events(other)
+            hello = await wait_for(stream, "hello")
+            assert [(topic["name"], topic["partitions"]) for topic in hello["topics"]] == [("orders", 2)]
+            api.cluster.freeze_metadata(2)
+            state = await wait_for(stream, "state")
+            assert [broker["frozen"] for broker in state["brokers"]] == [False, True, False]
+            assert state | {"time_ms": 0, "brokers": []} == hello | {"time_ms": 0, "brokers": []}
+            kind, offsets = await anext(stream)
+            assert (kind, len(offsets["topics"]["orders"])) == ("offsets", 2)
+            api.cluster.network.heal()
+            assert [(await anext(plain))[0] for _ in range(3)] == ["hello", "injection", "heal"]
+
+
+async def test_topics_are_unknown_and_not_empty_until_a_broker_has_loaded_the_metadata() -> None:
+    async with serving(3) as api, api.session.get("/v1/events?state=true") as response:
+        await api.cluster.create_topic("orders")
+        for broker in (1, 2, 3):
+            await api.cluster.crash(broker)
+        await api.cluster.restart(1)
+        assert (await api.get("/v1/topics")).error == (503, "BROKER_NOT_AVAILABLE")
+        stream = events(response)
+        await wait_for(stream, "state", topics=None)
+        await api.cluster.restart(2)
+        state = await wait_for(stream, "state", topics_problem=None)
+        assert [topic["name"] for topic in state["topics"]] == ["orders"]
