@@ -97,17 +97,6 @@ export function setOptions(id, items) {
   syncChildren(byId(id), items, (_, value) => h("option", { value }), setText);
 }
 
-/** Run work(event) when a form is submitted, unless it is still running. */
-export function onSubmit(id, work) {
-  let busy = false;
-  byId(id).addEventListener("submit", async (event) => {
-    event.preventDefault();
-    if (busy) return;
-    busy = true;
-    await Promise.resolve(work(event)).finally(() => { busy = false; });
-  });
-}
-
 /** Make a table for `fillTable`; numbers are right-aligned. */
 export function makeTable([heads]) {
   const right = (n) => (n > 0 && NUMBERS.includes(heads[n]) ? "right" : null);
