@@ -5,6 +5,7 @@ import { byId, clock, formatCount, h, setText, syncChildren } from "./dom.js";
 const KEPT = 400;
 const SHOWN = 150;
 const TOGETHER = 3;
+const LONG_NAME = /(\S{30})\S{8,}(\S{22})/gu;
 const PIECES_MS = 1_000;
 // These faults and repairs arrive as changes of a broker's state.
 const PROCESS_FAULTS = ["crash", "pause", "resume", "restart"];
@@ -180,12 +181,18 @@ export class Timeline {
   }
 }
 
+/** Leave out the middle of very long names, a few of which would fill the list. */
+function shortenNames(text) {
+  return text.replace(LONG_NAME, "$1…$2");
+}
+
 function makeLine(line) {
   const time = new Date(line.timeMs);
-  return h("li", { "data-tone": line.tone, "data-kind": line.kind, "data-time": line.timeMs },
+  const whole = joinDetails(line.what, line.more);
+  return h("li", { "data-tone": line.tone, "data-kind": line.kind, "data-time": line.timeMs, title: shortenNames(whole) === whole ? null : whole },
     h("div", {},
-      h("div", { class: "what" }, line.what),
+      h("div", { class: "what" }, shortenNames(line.what)),
       h("div", { class: "more" },
         h("time", { class: "when", datetime: time.toISOString() }, clock(time)),
-        line.more === "" ? null : ` · ${line.more}`)));
+        line.more === "" ? null : ` · ${shortenNames(line.more)}`)));
 }
