@@ -55,6 +55,17 @@ def posts(page: Any) -> list[str]:
     return paths
 
 
+def hold_requests(page: Any, pattern: str) -> list[Any]:
+    """Keep requests from the server; return a list that collects them."""
+    held: list[Any] = []
+
+    def hold(route: Any) -> None:
+        held.append(route)
+
+    page.route(pattern, hold)
+    return held
+
+
 def click_again(page: Any) -> None:
     """Add the second click of a double click, whatever is under the pointer by now."""
     page.mouse.down(click_count=2)
@@ -144,15 +155,72 @@ def test_schema_view_follows_the_url_and_new_versions(page: Any, kafka: Cluster,
     assert page.text_content("#schema-text") == ""
 
 
+def test_double_click_and_held_enter_act_once(page: Any, kafka: Cluster, up: Up) -> None:
+    sent = posts(page)
+    opened(page, up, "records/accounts")
+    press(page, "Produce…")
+    page.fill("#key", "k")
+    press(page, "Send")
+    sees(page, "Sent to partition 0, offset 0")
+    click_again(page)
+    page.focus("#key")
+    page.keyboard.down("Enter")
+    sees(page, "Sent to partition 0, offset 1")
+    page.keyboard.down("Enter")  # a key that is down already repeats
+    page.keyboard.up("Enter")
+    page.keyboard.press("Escape")
+    opened(page, up)
+    for action, opposite in (("Pause", "Resume"), ("Resume", "Pause"), ("Stop", "Restart")):
+        press(page, f"{action} broker 1")
+        page.get_by_role("button", name=f"{opposite} broker 1").wait_for()
+        click_again(page)
+    press(page, "Restart broker 1")
+    page.get_by_role("button", name="Pause broker 1").wait_for()
+    changes = [path.rpartition("/")[2] for path in sent if not path.endswith("/search")]
+    assert changes == ["records", "records", "pause", "resume", "stop", "restart"]
+
+
+def test_produce_opens_with_a_fresh_form_and_the_newest_schemas(page: Any, kafka: Cluster, up: Up) -> None:
+    opened(page, up, "records/accounts")
+    press(page, "Produce…")
+    page.fill("#key", "k")
+    page.check("#tombstone")
+    press(page, "Close")
+    with SchemaRegistryClient({"url": kafka.schema_registry_url}) as registry:
+        registry.register_schema("accounts-value", Schema('"int"', "AVRO"))
+    press(page, "Produce…")
+    page.get_by_role("dialog").wait_for()
+    assert page.input_value("#value-schema") == "accounts-value"
+    assert (page.input_value("#key"), page.is_checked("#tombstone")) == ("", False)
+
+
+def test_refused_action_reads_as_a_failure(page: Any, up: Up) -> None:
+    opened(page, up, "requests")
+    page.fill("#fault-api", "Produse")
+    press(page, "Add")
+    sees(page, "failed: INVALID_REQUEST")
+    assert "added" not in page.inner_text("body")
+
+
+def test_only_two_writes_wait_so_that_other_actions_get_through(page: Any, up: Up) -> None:
+    held = hold_requests(page, "**/v1/topics/accounts/records")
+    opened(page, up, "replicas/accounts")
+    for _ in range(6):
+        press(page, "Write")
+    sees(page, "Write was not sent again")
+    press(page, "Pause broker 1")
+    press(page, "Resume broker 1")
+    page.get_by_role("button", name="Pause broker 1").wait_for()
+    assert len(held) == 2
+    for route in held:
+        route.continue_()
+    sees(page, "Acknowledged at offset 1.")
+
+
 def test_request_without_a_response_is_shown_as_waiting_and_times_out(page: Any, up: Up) -> None:
     page.clock.install()
     opened(page, up)
-    held: list[Any] = []
-
-    def hold(route: Any) -> None:
-        held.append(route)
-
-    page.route("**/v1/topics", hold)
+    held = hold_requests(page, "**/v1/topics")
     press(page, "New topic…")
     page.fill("#new-name", "slow")
     with page.expect_request("**/v1/topics"):
