@@ -2,7 +2,7 @@
 
 import * as api from "./api.js";
 import { deleteGroup } from "./dialogs.js";
-import { byId, count, formatCount, duration, fillTable, h, syncChildren, makeTable, pill, setAttribute, setText } from "./dom.js";
+import { byId, count, formatCount, duration, fillTable, h, syncChildren, makeTable, pill, setAttribute, setText, showLine } from "./dom.js";
 import { Refresher } from "./refresher.js";
 import { errorText } from "./notices.js";
 import { openReset } from "./reset.js";
@@ -12,7 +12,7 @@ const ROWS_MAX = 500;
 
 export class Groups {
   #model;
-  #refresher = new Refresher(() => this.#load(), (error) => setText(byId("groups-about"), errorText(error)));
+  #refresher = new Refresher(() => this.#load(), (error) => showLine("groups-about", errorText(error), true));
 
   constructor(model) {
     this.#model = model;
@@ -30,7 +30,7 @@ export class Groups {
       group.samples = samples.get(group.group_id) ?? [];
       group.missed = totals.filter((total) => total.group_id === group.group_id);
     }
-    setText(byId("groups-about"), countText(groups.length, "group", unanswered, this.#model.lacksCoordinator("__consumer_offsets")));
+    showLine("groups-about", countText(groups.length, "group", unanswered, this.#model.lacksCoordinator("__consumer_offsets")));
     syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
   }
 }

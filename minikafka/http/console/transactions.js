@@ -1,7 +1,7 @@
 // The table of transactional ids.
 
 import * as api from "./api.js";
-import { byId, duration, setText, showTable } from "./dom.js";
+import { duration, showLine, showTable } from "./dom.js";
 import { countText } from "./groups.js";
 import { Refresher } from "./refresher.js";
 import { errorText } from "./notices.js";
@@ -12,7 +12,7 @@ export class Transactions {
   #model;
   #refresher = new Refresher(
     () => this.#load(),
-    (error) => setText(byId("transactions-about"), errorText(error)),
+    (error) => showLine("transactions-about", errorText(error), true),
   );
 
   constructor(model) {
@@ -26,7 +26,7 @@ export class Transactions {
   async #load() {
     const { transactions, unanswered } = await api.get("v1/transactions");
     const lacksCoordinator = this.#model.lacksCoordinator("__transaction_state");
-    setText(byId("transactions-about"), countText(transactions.length, "transactional id", unanswered, lacksCoordinator));
+    showLine("transactions-about", countText(transactions.length, "transactional id", unanswered, lacksCoordinator));
     showTable("transactions", HEADS, transactions.map(row));
   }
 }
