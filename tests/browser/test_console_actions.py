@@ -214,7 +214,7 @@ def test_only_two_writes_wait_so_that_other_actions_get_through(page: Any, up: U
     assert len(held) == 2
     for route in held:
         route.continue_()
-    sees(page, "Acknowledged at offset 1.")
+    sees(page, "Acknowledged at offset 1")
 
 
 def test_request_without_a_response_is_shown_as_waiting_and_times_out(page: Any, up: Up) -> None:

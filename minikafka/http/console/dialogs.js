@@ -127,19 +127,3 @@ export function deleteGroup(group) {
     done: `Group ${group} deleted`,
   });
 }
-
-/** Ask for a confirmation; return true if the user gives it. */
-export function askToConfirm(title, about, yes) {
-  setText(byId("sure-title"), title);
-  setText(byId("sure-about"), about);
-  setText(byId("sure-yes"), yes);
-  return awaitDialog(byId("sure-dialog"));
-}
-
-function awaitDialog(dialog) {
-  dialog.returnValue = "";
-  dialog.showModal();
-  return new Promise((resolve) => {
-    dialog.addEventListener("close", () => resolve(dialog.returnValue === "yes"), { once: true });
-  });
-}

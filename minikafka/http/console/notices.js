@@ -20,19 +20,3 @@ export function notice(text, tone = "plain", stays = false) {
 export function errorText(error) {
   return error.name === "Error" || error.message.includes(error.name) ? error.message : `${error.name}: ${error.message}`;
 }
-
-/** Run a button's action. Show an error; show a success too if `tell` is true. */
-export async function attempt(button, what, work, tell = false) {
-  if (button.getAttribute("aria-busy") === "true") return undefined;
-  button.setAttribute("aria-busy", "true");
-  try {
-    const done = await work();
-    if (tell) notice(what);
-    return done;
-  } catch (error) {
-    notice(`${what}: ${errorText(error)}`, "bad");
-    return undefined;
-  } finally {
-    button.removeAttribute("aria-busy");
-  }
-}
