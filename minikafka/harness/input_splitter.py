@@ -10,6 +10,7 @@ from __future__ import annotations
 import codecs
 import json
 import re
+from itertools import compress
 from typing import Literal
 
 import msgspec
@@ -81,7 +82,7 @@ class InputSplitter:
         if not self._is_plain_text:
             lines = self._split_documents(lines, entries, is_last=is_last)
         numbered = enumerate(lines, self._line)
-        entries += numbered if self._is_literal else [entry for entry in numbered if entry[1].strip()]
+        entries += numbered if self._is_literal else compress(numbered, map(bytes.strip, lines))
         self._line += len(lines)
         if len(self._unfinished_line) + len(self._unfinished_value) > FILE_BYTES_MAX:
             raise InvalidInput(f"line {self._line} of {self._name} has more than 256 MiB; write one record a line")

@@ -118,7 +118,7 @@ def _preview(data: str | Mapping[str, str] | None) -> str:
 
 def _print_records(api: ApiClient, query: Mapping[str, str]) -> int:
     """Print the records as `consume --format json` does, one page of the API at a time."""
-    from minikafka.cli.data.consume_command import print_lines  # loads the client
+    from minikafka.cli.data.record_lines import print_lines  # loads the parser of records
 
     first = answer = _get_losses(api, query)
     replay = first.get("replay")

@@ -2,70 +2,26 @@
 
 from __future__ import annotations
 
-import json
-import sys
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import aclosing
-from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, cast
 
-import msgspec
-
 from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.data.positions import parse_position, recognize_timestamp, warn_about_positions_outside_log
+from minikafka.cli.data.record_lines import FORMATS, Format, print_lines
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
-from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr
+from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.admin.offset_reset import ResetTarget, find_log_positions
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
-from minikafka.cluster.views.partition_state import Record
-from minikafka.core.base.words import escape_control_characters
-from minikafka.http.media import encode_bytes_for_json
 
 if TYPE_CHECKING:
-    from minikafka.cli.data.record_codecs import DecodedPart
+    from minikafka.cli.data.record_codecs import RemoteDecoder
 
 COMMAND = "minikafka consume"
-
-
-def _bytes_or_null_literal(data: bytes | None) -> bytes:
-    return b"null" if data is None else data
-
-
-def _format_full_record(record: Record) -> bytes:
-    prefix = f"{record.partition}:{record.offset}\t{record.timestamp_ms}\t".encode()
-    return prefix + _bytes_or_null_literal(record.key) + b"\t" + _bytes_or_null_literal(record.value)
-
-
-def _format_json_record(record: Record, decoded: Mapping[str, DecodedPart] | None = None) -> bytes:
-    shown = {
-        "topic": record.topic,
-        "partition": record.partition,
-        "offset": record.offset,
-        "timestamp_ms": record.timestamp_ms,
-        "key": record.key,
-        "value": record.value,
-        "headers": [list(header) for header in record.headers],
-    }
-    if not decoded:
-        return json.dumps(shown, ensure_ascii=False, default=encode_bytes_for_json).encode()
-    plain = json.loads(_format_json_record(record))
-    for part, (schema, text) in decoded.items():
-        # Raw keeps the digits of a decimal.
-        plain |= {part: msgspec.Raw(text.encode()), f"{part}_schema": schema}
-    return msgspec.json.format(msgspec.json.encode(plain), indent=0)
-
-
-FORMATS: Mapping[str, Callable[[Record], bytes]] = {
-    "value": lambda record: _bytes_or_null_literal(record.value),
-    "key": lambda record: _bytes_or_null_literal(record.key) + b"\t" + _bytes_or_null_literal(record.value),
-    "full": _format_full_record,
-    "json": _format_json_record,
-}
-"""Functions that turn a record into a line without its line end."""
 
 
 def consume(
@@ -95,7 +51,7 @@ def consume(
         stop = None if until is None else parse_position("--until", until)
         if start and stop and start.kind == stop.kind and stop.value < start.value:
             raise ValueError("--until is before --from; swap them")
-        line_of = FORMATS[parse_choice("--format", form, tuple(FORMATS))]
+        format_lines = FORMATS[parse_choice("--format", form, tuple(FORMATS))]
         level = cast("Isolation", parse_choice("--isolation", isolation, tuple(ISOLATION_LEVELS)))
     exit_at_end = exit_at_end or stop is not None
     if tail is None and not (from_beginning or exit_at_end):
@@ -108,11 +64,6 @@ def consume(
 
             decoder = RemoteDecoder(clients.schema_registry_client(registry))
 
-        async def format_records(records: Sequence[Record]) -> list[bytes]:
-            if decoder is None:
-                return [line_of(record) for record in records]
-            return [_format_decoded_record(line_of, record, await decoder.decode(record)) for record in records]
-
         consumer = RemoteConsumer(
             clients.cluster, topic, partitions=partitions, isolation=level, retry_s=target.timeout_s, on_jump=_warn
         )
@@ -121,7 +72,7 @@ def consume(
         if start is not None:
             await _seek(consumer, clients.admin, topic, start)
         if max_messages != 0 and not (exit_at_end and tail == 0):
-            await _print_fetched_records(consumer, format_records, max_messages, exit_at_end=exit_at_end)
+            await _print_fetched_records(consumer, decoder, format_lines, max_messages, exit_at_end=exit_at_end)
 
     follows_topic = not exit_at_end and max_messages is None
     return target.run_with_clients(COMMAND, consume_topic, effect="reads", is_complete=lambda: follows_topic)
@@ -149,28 +100,10 @@ async def _seek(consumer: RemoteConsumer, admin: AdminClient, topic: str, start:
         consumer.positions[number] = position.offset
 
 
-def _format_decoded_record(
-    format_record: Callable[[Record], bytes], record: Record, decoded: Mapping[str, DecodedPart]
-) -> bytes:
-    if format_record is _format_json_record:
-        return _format_json_record(record, decoded)
-    texts = {part: decoded_part.json.encode() for part, decoded_part in decoded.items()}
-    key = texts.get("key", record.key)
-    value = texts.get("value", record.value)
-    return format_record(replace(record, key=key, value=value))
-
-
-def print_lines(lines: Iterable[bytes]) -> None:
-    """Print records. Those of others must not control a terminal, so escape their characters."""
-    if is_stdout_terminal():
-        lines = (escape_control_characters(line.decode("utf-8", "backslashreplace")).encode() for line in lines)
-    sys.stdout.buffer.writelines(line + b"\n" for line in lines)
-    sys.stdout.buffer.flush()
-
-
 async def _print_fetched_records(
     consumer: RemoteConsumer,
-    format_records: Callable[[Sequence[Record]], Awaitable[list[bytes]]],
+    decoder: RemoteDecoder | None,
+    format_lines: Format,
     max_messages: int | None,
     *,
     exit_at_end: bool,
@@ -178,9 +111,10 @@ async def _print_fetched_records(
     left = max_messages
     try:
         async with aclosing(consumer.fetch(stop_at_end=exit_at_end)) as fetches:
-            async for records in fetches:
+            async for partition, records in fetches:
                 shown = records if left is None else records[:left]
-                print_lines(await format_records(shown))
+                decoded = None if decoder is None else await decoder.decode(partition.partition, shown)
+                print_lines(format_lines(partition, shown, decoded))
                 if left is not None:
                     left -= len(shown)
                 if left == 0:

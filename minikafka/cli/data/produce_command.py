@@ -125,7 +125,8 @@ class _Sender:
         self._writer = self._writer or RecordWriter(
             self._producer.send, self._topic.configs, _BATCH_BYTES_MAX, is_compressed=self._is_compressed
         )
-        await self._writer.write(self._topic.assign_partitions(records))
+        self._topic.assign_partitions(records)
+        await self._writer.write(records)
         self.is_idle = True
 
     def _count_written(self) -> int:

@@ -17,7 +17,6 @@ from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
 from minikafka.cli.data.record_writer import NumberedRecord
 from minikafka.cli.data.stdin_chunks import start_reading_chunk
 from minikafka.cli.terminal.output import print_to_stderr
-from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.core.base.text_files import NotUtf8, decode_text_file
 from minikafka.harness.input_splitter import Entry, InputSplitter
 from minikafka.harness.record_reader import (
@@ -121,7 +120,7 @@ class RecordParser:
         encoder = self._format.encoder
         is_doubtful = form is None and self._needs_check_of_each(entries)
         if not (form == "json" or is_doubtful or separator or encoder):
-            records += [NumberedRecord(number, OutgoingRecord(None, entry, headers)) for number, entry in entries]
+            records += [NumberedRecord(None, entry, headers, -1, -1, number) for number, entry in entries]
             return
         for number, entry in entries:
             if is_doubtful:
@@ -129,9 +128,9 @@ class RecordParser:
             if encoder is not None and not entry.strip():
                 continue
             if form == "json":
-                record = self._parse_json_record(f"line {number}", entry)
+                record = self._parse_json_record(number, entry)
             elif separator is None:
-                record = OutgoingRecord(None, entry, headers)
+                record = NumberedRecord(None, entry, headers, -1, -1, number)
             else:
                 key, has_separator, value = entry.partition(separator)
                 if not has_separator:
@@ -139,11 +138,13 @@ class RecordParser:
                         f"line {number} lacks the key separator {separator.decode(errors='replace')!r}; "
                         "add it, or use --format json if only some records have a key"
                     )
-                record = OutgoingRecord(key, value, headers)
-            try:
-                records.append(NumberedRecord(number, record if encoder is None else encoder.encode(record)))
-            except ValueError as error:
-                raise InvalidInput(f"line {number}: {error}") from error
+                record = NumberedRecord(key, value, headers, -1, -1, number)
+            if encoder is not None:
+                try:
+                    encoder.encode(record)
+                except ValueError as error:
+                    raise InvalidInput(f"line {number}: {error}") from error
+            records.append(record)
 
     def _needs_check_of_each(self, entries: list[Entry]) -> bool:
         """Return False if one quick look at all entries finds nothing that `_check_plain_value` refuses."""
@@ -167,7 +168,8 @@ class RecordParser:
             if self._format.separator is None and has_csv_header(self._first_entries):
                 print_to_stderr(f"minikafka produce: the input {CSV_NOTE}")
 
-    def _parse_json_record(self, where: str, entry: bytes) -> OutgoingRecord:
+    def _parse_json_record(self, number: int, entry: bytes) -> NumberedRecord:
+        where = f"line {number}"
         record = parse_record(entry, where)
         if record.topic != self._source_topic and record.topic:
             if self._source_topic:
@@ -178,13 +180,14 @@ class RecordParser:
                 option = "--key-schema" if part == "key" else "--schema"
                 fix = f"add {option} to encode it again, or dump the topic without decoding it"
                 raise InvalidInput(f"{where} has a decoded {part}; {fix}")
-        return OutgoingRecord(
+        return NumberedRecord(
             record.key,
             record.value,
             record.headers + self._format.headers,
             record.timestamp_ms,
             # The partition in another topic says nothing about where a key belongs in this one.
             record.partition if record.topic in ("", self._format.topic) else -1,
+            number,
         )
 
 

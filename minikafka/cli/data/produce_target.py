@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 
 from minikafka.cli.data.record_writer import NumberedRecord
 from minikafka.cli.data.target import ClusterClients
@@ -13,7 +13,6 @@ from minikafka.cluster.client import write_rules
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST, AdminClient
 from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
 from minikafka.cluster.client.producer import RemoteProducer
-from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.views.fetched_records import fetch_request, records_and_next_offset
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -55,10 +54,10 @@ class TargetTopic:
         if not self._count:
             await self._describe_topic()
         expired = write_rules.expired_timestamps(self.configs, wall_ms())
-        if old := next((entry for entry in records if entry.record.timestamp_ms in expired), None):
+        if old := [record for record in records if record.timestamp_ms >= 0 and record.timestamp_ms in expired]:
             keep = self._clients.options.format_command("topics", "alter", self._topic, "--config", "retention.ms=-1")
             problem = write_rules.describe_expiry(self._topic, self.configs)
-            raise InvalidInput(f"line {old.line} {problem}; remove its timestamp, or first run `{keep}`")
+            raise InvalidInput(f"line {old[0].line} {problem}; remove its timestamp, or first run `{keep}`")
         if self._partition is None and self._partitioner is None:
             await self._check_partitions(records)
 
@@ -74,11 +73,11 @@ class TargetTopic:
             self.configs = {config.name: config.value or "" for config in configs}
 
     async def _check_partitions(self, records: Sequence[NumberedRecord]) -> None:
-        if beyond := next((entry for entry in records if entry.record.partition >= self._count), None):
-            problem = write_rules.describe_missing_partition(self._topic, beyond.record.partition, self._count)
+        if beyond := [record for record in records if record.partition >= self._count]:
+            problem = write_rules.describe_missing_partition(self._topic, beyond[0].partition, self._count)
             fix = "add partitions, or place the records by key with --partitioner java or --partitioner librdkafka"
-            raise InvalidInput(f"line {beyond.line} {problem}; {fix}")
-        keys = [entry.record.key for entry in records if entry.record.key is not None and entry.record.partition < 0]
+            raise InvalidInput(f"line {beyond[0].line} {problem}; {fix}")
+        keys = [record.key for record in records if record.key is not None and record.partition < 0]
         if not keys or self._count == 1:
             return
         if self._sample is None:
@@ -114,21 +113,17 @@ class TargetTopic:
             records, _ = records_and_next_offset(partition, result, first)
             sample.update((record.key, number) for record in records[: write_rules.SAMPLE_RECORDS] if record.key)
 
-    def assign_partitions(self, records: Sequence[NumberedRecord]) -> list[NumberedRecord]:
-        """Return checked records with their partitions. Those without a key stick together (KIP-480)."""
+    def assign_partitions(self, records: Sequence[NumberedRecord]) -> None:
+        """Set the partition of each checked record. Those without a key stick together (KIP-480)."""
         count = self._count
-        partition_for_key = write_rules.PARTITIONERS[self._partitioner or write_rules.DEFAULT_PARTITIONER]
+        partition_for_key = cache(write_rules.PARTITIONERS[self._partitioner or write_rules.DEFAULT_PARTITIONER])
         self._keyless_turn += 1
         keyless = self._keyless_turn % count
-        assigned = []
-        for entry in records:
-            key, value, headers, timestamp_ms, number = entry.record
+        for record in records:
             if self._partition is not None:
-                number = self._partition
-            elif key is not None and (number < 0 or self._partitioner is not None):
-                number = partition_for_key(key, count)
+                record.partition = self._partition
+            elif record.key is not None and (record.partition < 0 or self._partitioner is not None):
+                record.partition = partition_for_key(record.key, count)
             else:
                 # The remainder keeps the order of records that had one partition and have no key.
-                number = keyless if number < 0 else number % count
-            assigned.append(NumberedRecord(entry.line, OutgoingRecord(key, value, headers, timestamp_ms, number)))
-        return assigned
+                record.partition = keyless if record.partition < 0 else record.partition % count

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import NamedTuple
 
+from minikafka.cli.data.record_lines import DecodedPart, DecodedParts
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.client.values import OutgoingRecord
-from minikafka.cluster.views.partition_state import Record
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput
@@ -61,24 +61,20 @@ class LineEncoder:
                 raise ValueError(f"{option}: {error}") from error
         return cls(encoders, value_is_array=value_is_array)
 
-    def encode(self, record: OutgoingRecord) -> OutgoingRecord:
-        """Return the encoded record.
+    def encode(self, record: OutgoingRecord) -> None:
+        """Encode the key and the value of a record in place.
 
         Raises:
             ValueError: the record does not fit its schemas.
         """
-        key, value = self._encode_key_or_value("key", record.key), self._encode_key_or_value("value", record.value)
-        headers = record.headers
-        if headers:
-            for part in self._encoders:
-                headers = drop_schema_header(part, headers)
-        return record._replace(key=key, value=value, headers=headers)
+        for part in self._encoders:
+            setattr(record, part, self._encode_key_or_value(part, getattr(record, part)))
+            if record.headers:
+                record.headers = drop_schema_header(part, record.headers)
 
     def _encode_key_or_value(self, part: str, text: bytes | None) -> bytes | None:
         # As Confluent's serializers do, write null without a schema: `consume` prints it so.
-        if text is None or part not in self._encoders:
-            return text
-        if text.strip() == b"null":
+        if text is None or text.strip() == b"null":
             return None
         try:
             return self._encoders[part](text)
@@ -113,13 +109,6 @@ def _is_file(name: str) -> bool:
     return os.path.isfile(name)  # unlike `Path`, it accepts a name that is too long for a file
 
 
-class DecodedPart(NamedTuple):
-    """A key or a value as JSON, with the id or the GUID of its schema."""
-
-    schema: int | str
-    json: str
-
-
 class RemoteDecoder:
     """Decodes keys and values. It reports each schema with a problem once, on stderr."""
 
@@ -127,22 +116,28 @@ class RemoteDecoder:
         self._registry = registry
         self._reported: set[int | str] = set()
 
-    async def decode(self, record: Record) -> dict[str, DecodedPart]:
-        """Return the parts, "key" and "value", that a schema decodes.
+    async def decode(self, partition: int, records: Sequence[DecodedRecord]) -> list[DecodedParts]:
+        """Return the parts of each record that a schema decodes.
 
         Raises:
             ConnectionError: the registry does not answer.
         """
-        parts = {}
-        for part, data in (("key", record.key), ("value", record.value)):
-            # Binary numbers begin with zeros, and no schema has the id 0.
-            if (marked := split_schema_id(part, data, record.headers)) is None or marked.schema == 0:
-                continue
-            try:
-                parts[part] = DecodedPart(marked.schema, await self._registry.decode_to_json(marked))
-            except ValueError as error:
-                if marked.schema not in self._reported and len(self._reported) < _SCHEMAS_MAX:
-                    self._reported.add(marked.schema)
-                    description = f"the {part} at {record.partition}:{record.offset}"
-                    print_to_stderr(f"minikafka consume: {description} stays as it is: {error}")
-        return parts
+        decoded = []
+        for offset, _, key, value, headers in records:
+            parts = {}
+            for part, data in (("key", key), ("value", value)):
+                # Binary numbers begin with zeros, and no schema has the id 0.
+                if data is None or (marked := split_schema_id(part, data, headers)) is None or marked.schema == 0:
+                    continue
+                try:
+                    text = await self._registry.decode_to_json(marked)
+                    parts[part] = DecodedPart(marked.schema, text.encode())
+                except ValueError as error:
+                    self._report(marked.schema, f"the {part} at {partition}:{offset} stays as it is: {error}")
+            decoded.append(parts)
+        return decoded
+
+    def _report(self, schema: int | str, problem: str) -> None:
+        if schema not in self._reported and len(self._reported) < _SCHEMAS_MAX:
+            self._reported.add(schema)
+            print_to_stderr(f"minikafka consume: {problem}")

@@ -8,10 +8,9 @@ other refusal, the batch is halved until one record is left.
 from __future__ import annotations
 
 import asyncio
+import sys
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-
-from msgspec import Struct
 
 from minikafka.cluster.client.errors import ConnectionLost, is_retriable_error
 from minikafka.cluster.client.producer import OutcomeUnknown
@@ -31,11 +30,10 @@ _CAUSED_BY_RECORDS = (
 )
 
 
-class NumberedRecord(Struct, frozen=True, gc=False):
-    """A record whose partition is chosen, with the number of its line."""
+class NumberedRecord(OutgoingRecord, array_like=True):
+    """A record with the number of its line."""
 
-    line: int
-    record: OutgoingRecord
+    line: int = 0
 
 
 class LineNotWritten(Exception):
@@ -62,8 +60,8 @@ class RecordWriter:
         *,
         is_compressed: bool = False,
     ) -> None:
-        def limit(name: str) -> float:
-            return float(configs.get(name) or "inf")
+        def limit(name: str) -> int:
+            return int(configs.get(name) or sys.maxsize)
 
         self.written = 0
         self._last_written_line = 0
@@ -76,7 +74,7 @@ class RecordWriter:
         self._needs_keys = "compact" in configs.get("cleanup.policy", "")
 
     async def write(self, records: Sequence[NumberedRecord]) -> None:
-        """Write the records; raise `LineNotWritten` at the first one that fails."""
+        """Write records whose partitions are chosen; raise `LineNotWritten` at the first one that fails."""
         for batches in self._split_into_rounds(records):
             outcomes = await asyncio.gather(*map(self._write_batch, batches))
             if failures := [failure for failure in outcomes if failure is not None]:
@@ -105,37 +103,37 @@ class RecordWriter:
         latest_ms = now_ms + self._after_ms_max
         batches: dict[int, list[NumberedRecord]] = defaultdict(list)
         sizes: dict[int, int] = defaultdict(int)
-        for numbered in records:
-            record = numbered.record
-            size = _RECORD_BYTES + _content_bytes(record)
+        for record, content_bytes in zip(records, _content_bytes(records), strict=True):
+            size = _RECORD_BYTES + content_bytes
             partition = record.partition
             is_alone = (
                 size > self._room
                 or (self._needs_keys and record.key is None)
                 or (record.timestamp_ms >= 0 and not earliest_ms <= record.timestamp_ms <= latest_ms)
             )
-            if is_alone or sizes[partition] + size > self._room:
+            filled = sizes[partition] + size
+            if is_alone or filled > self._room:
                 yield list(batches.values())
                 batches.clear()
                 sizes.clear()
+                filled = size
             if is_alone:
-                yield [[numbered]]
+                yield [[record]]
             else:
-                batches[partition].append(numbered)
-                sizes[partition] += size
+                batches[partition].append(record)
+                sizes[partition] = filled
         yield list(batches.values())
 
     async def _write_batch(self, batch: Sequence[NumberedRecord]) -> tuple[int, Exception] | None:
         """Write a batch up to its first failure; return that line and its error."""
         line = batch[0].line
-        first = batch[0].record
-        size = _content_bytes(first)
+        [size] = _content_bytes(batch[:1])
         # A broker would answer a huge request only by closing the connection.
         if size > self._message_bytes_max and not self._is_compressed:
-            limit = f"the topic's max.message.bytes is {self._message_bytes_max:.0f}"
+            limit = f"the topic's max.message.bytes is {self._message_bytes_max}"
             return line, KafkaError(ErrorCode.MESSAGE_TOO_LARGE, f"it has {size} bytes, but {limit}")
         try:
-            await self._send(first.partition, [numbered.record for numbered in batch])
+            await self._send(batch[0].partition, batch)
         except (ConnectionLost, OutcomeUnknown) as error:
             return line, error
         except KafkaError as error:
@@ -148,8 +146,13 @@ class RecordWriter:
         return None
 
 
-def _content_bytes(record: OutgoingRecord) -> int:
-    size = len(record.key or b"") + len(record.value or b"")
-    for name, value in record.headers:
-        size += len(name) + len(value or b"")
-    return size
+def _content_bytes(records: Sequence[OutgoingRecord]) -> list[int]:
+    """Return the size of the key, the value and the headers of each record."""
+    return [
+        len(record.key or b"") + len(record.value or b"") + (_header_bytes(record) if record.headers else 0)
+        for record in records
+    ]
+
+
+def _header_bytes(record: OutgoingRecord) -> int:
+    return sum(len(name) + len(value or b"") for name, value in record.headers)

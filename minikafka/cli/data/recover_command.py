@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
-from minikafka.cli.data.consume_command import FORMATS, print_lines
+from minikafka.cli.data.record_lines import FORMATS, print_lines
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr, show_text
 from minikafka.cluster.importing.segment_files import file_content
-from minikafka.cluster.views.fetched_records import consumer_records
+from minikafka.cluster.views.fetched_records import delivered_records
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.log.damage.damage_scan import valid_batches
@@ -34,12 +34,13 @@ def print_removed_records(directory: Path, topic: str | None, *, only_list: bool
             count = first = last = 0
             unread = len(content)
             for batch in valid_batches(content):
-                records = consumer_records(partition, batch, 0)
+                records = delivered_records(batch, 0)
                 first = first if count else batch.base_offset
                 last = batch.last_offset
                 count = count + len(records)
                 unread = unread - batch.size
-                print_lines(() if only_list else map(FORMATS["json"], records))
+                if not only_list:
+                    print_lines(FORMATS["json"](partition, records, None))
             if count:
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
                 what = f"{format_count(count, 'record')} at the offsets {first} to {last}"

@@ -99,19 +99,16 @@ async def produce_initial_records(cluster: AsyncCluster, source: InputSource) ->
     client = cluster.client()
     partition_count = len(metadata_image_of(cluster).topics[topic].partitions)
     records = build_records(source, partition_count)
-    outgoing = (
-        OutgoingRecord(record.key, record.value, record.headers, record.timestamp_ms, record.partition)
-        for record in records
-    )
 
     async def send(partition: int, batch: Sequence[OutgoingRecord]) -> None:
-        whole = [
-            Record(topic, partition, -1, timestamp_ms, key, value, headers)
-            for key, value, headers, timestamp_ms, _ in batch
-        ]
+        whole = [Record(topic, partition, -1, each.timestamp_ms, each.key, each.value, each.headers) for each in batch]
         await client.produce(topic, partition, whole)
 
     configs = {entry.name: entry.value for entry in await admin_of(cluster).describe_configs(topic)}
     _refuse_unfit_records(source, partition_count, configs)
     lines = source.line_numbers or range(1, RECORDS + 1)
-    await RecordWriter(send, configs, BATCH_BYTES_MAX).write(list(map(NumberedRecord, lines, outgoing)))
+    numbered = [
+        NumberedRecord(record.key, record.value, record.headers, record.timestamp_ms, record.partition, line)
+        for line, record in zip(lines, records, strict=False)
+    ]
+    await RecordWriter(send, configs, BATCH_BYTES_MAX).write(numbered)

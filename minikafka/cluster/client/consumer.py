@@ -15,11 +15,17 @@ from typing import Literal, NamedTuple, cast
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import RETRIES, RETRY_S, is_retriable_error, raise_for_error_code
-from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation, fetch_request, records_and_next_offset
-from minikafka.cluster.views.partition_state import Record
+from minikafka.cluster.views.fetched_records import (
+    ISOLATION_LEVELS,
+    Isolation,
+    delivered_records,
+    fetch_request,
+    visible_batches_and_next_offset,
+)
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.unpatched import asyncio
 
 _MAX_WAIT_MS = 500
@@ -45,7 +51,7 @@ class _Fetched(NamedTuple):
 
     partition: int
     position: int
-    records: list[Record]
+    records: list[DecodedRecord]
     epoch: int = -1
     stable_offset: int = -1
     high_watermark: int = -1
@@ -83,11 +89,12 @@ class RemoteConsumer:
         self._isolation = isolation
         self._retry_s = retry_s
         self._on_jump = on_jump
+        # The ends at the time of `start`. A partition that is added later has none.
         self._ends: dict[int, int] = {}
         self._stops_at_end = False
         self._epochs: dict[int, int] = {}
         self._stalled_since: dict[int, float] = {}
-        # Positions that include the records in the queue.
+        # `_fetched` is ahead of `positions` by the items in `_queue`, and `_epochs` belongs to `_fetched`.
         self._fetched: dict[int, int] = {}
         self._queue: asyncio.Queue[_Fetched | Exception] = asyncio.Queue(_QUEUED_FETCHES_MAX)
         self._failing_since: dict[int, float] = {}
@@ -142,8 +149,8 @@ class RemoteConsumer:
             width *= 2
         return end
 
-    async def fetch(self, *, stop_at_end: bool) -> AsyncGenerator[list[Record], None]:
-        """Yield the records of each fetch; an empty list if it had none.
+    async def fetch(self, *, stop_at_end: bool) -> AsyncGenerator[tuple[TopicPartition, list[DecodedRecord]], None]:
+        """Yield each fetched partition with its records; the list is empty if the fetch had none.
 
         Args:
             stop_at_end: yield only the records that existed at `start`.
@@ -172,11 +179,12 @@ class RemoteConsumer:
                 if item.records:
                     begun.add(number)
                 end = self._ends.get(number, 0)
+                records = item.records
                 if stop_at_end and item.position >= end:
                     unfinished.discard(number)
-                    yield [record for record in item.records if record.offset < end]
-                else:
-                    yield item.records
+                if stop_at_end and item.position > end:
+                    records = [record for record in records if record.offset < end]
+                yield TopicPartition(self._topic, number), records
         finally:
             await _stop_tasks(following)
 
@@ -304,7 +312,10 @@ class RemoteConsumer:
                 shared_end = min(result.diverging_epoch[1], positions[partition])
                 fetched.append(_Fetched(number, shared_end, [], jump="truncated"))
                 continue
-            records, position = records_and_next_offset(partition, result, positions[partition], self._isolation)
+            batches, position = visible_batches_and_next_offset(result, positions[partition], self._isolation)
+            records: list[DecodedRecord] = []
+            for batch in batches:
+                records += delivered_records(batch, positions[partition])
             epoch = self._epochs.get(number, -1)
             if result.batches:
                 epoch = cast("Batch", result.batches[-1]).leader_epoch

@@ -28,7 +28,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
-from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -99,12 +98,9 @@ class RemoteProducer:
             OutcomeUnknown: the batch may be stored.
         """
         producer_id, epoch = await self._producer_id_and_epoch()
-        now_ms = wall_ms()
         batch = build_batch(
-            [
-                DecodedRecord(index, now_ms if time_ms < 0 else time_ms, key, value, headers)
-                for index, (key, value, headers, time_ms, _) in enumerate(records)
-            ],
+            records,
+            default_timestamp_ms=wall_ms(),
             codec=self._codec,
             producer_id=producer_id,
             producer_epoch=epoch,

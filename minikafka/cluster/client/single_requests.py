@@ -13,6 +13,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.values import Headers, OutgoingRecord, partition_for_key, to_outgoing_records
 from minikafka.cluster.local_requests import CLIENT_ID, call_broker
@@ -33,7 +35,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.records.batch_builder import build_batch
-from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceResponse, ProduceTopic
 from minikafka.core.wire.shapes import Shape, build_request
@@ -218,7 +219,7 @@ class Client:
             if number is None:
                 number = 0 if record.key is None else partition_for_key(record.key, count)
             if record.timestamp_ms < 0:
-                record = record._replace(timestamp_ms=now_timestamp_ms)
+                record = replace(record, timestamp_ms=now_timestamp_ms)
             placed.setdefault(number, {})[position] = record
         return placed
 
@@ -232,13 +233,7 @@ class Client:
         producer: Mapping[str, Any],
     ) -> ProduceResult:
         """Send one batch; `producer` has further arguments of `build_batch`."""
-        batch = build_batch(
-            [
-                DecodedRecord(position, record.timestamp_ms, record.key, record.value, record.headers)
-                for position, record in enumerate(records)
-            ],
-            **producer,
-        )
+        batch = build_batch(records, **producer)
         part = ProducePartition(partition, memoryview(batch.view))
         request = ProduceRequest(None, acks, timeout_ms, [ProduceTopic(topic, None, [part])])
         leader = await self._leader(topic, partition)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import copy
 import inspect
 import json
+import struct
 from collections import UserString
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
@@ -34,8 +35,8 @@ F = TypeVar("F", bound=Callable[..., Any])
 _MASK = 0xFFFFFFFF
 
 
-class OutgoingRecord(NamedTuple):
-    """A record to send.
+class OutgoingRecord(msgspec.Struct, gc=False):
+    """A record to send. The steps before sending change it in place, for example to choose its partition.
 
     Args:
         value: None is a tombstone.
@@ -276,10 +277,9 @@ def murmur2(data: bytes) -> int:
     length = len(data)
     whole = length - length % 4
     value = _SEED ^ length
-    for start in range(0, whole, 4):
-        block = int.from_bytes(data[start : start + 4], "little") * _M & _MASK
-        block = (block ^ (block >> _R)) * _M & _MASK
-        value = (value * _M & _MASK) ^ block
+    for word in struct.unpack_from(f"<{length // 4}I", data):
+        block = word * _M & _MASK
+        value = (value * _M ^ (block ^ block >> _R) * _M) & _MASK
     if whole < length:
         value = (value ^ int.from_bytes(data[whole:], "little")) * _M & _MASK
     value = (value ^ (value >> 13)) * _M & _MASK

@@ -14,7 +14,7 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.arguments import require_one_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import PREFIX_BYTES, Batch, split_batches
-from minikafka.core.records.record_parser import decode_records
+from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse, FetchRequest, FetchTopic
 
 Isolation: TypeAlias = Literal["read_uncommitted", "read_committed"]
@@ -67,28 +67,39 @@ def records_and_next_offset(
     partition: TopicPartition, result: FetchPartitionResponse, position: int, isolation: Isolation = "read_uncommitted"
 ) -> tuple[list[Record], int]:
     """Return the records in the response for one partition, and the position after them."""
+    batches, after = visible_batches_and_next_offset(result, position, isolation)
+    return [record for batch in batches for record in consumer_records(partition, batch, position)], after
+
+
+def visible_batches_and_next_offset(
+    result: FetchPartitionResponse, position: int, isolation: Isolation
+) -> tuple[Sequence[Batch], int]:
+    """Return the batches in the response that the isolation level does not hide, and the position after all."""
     batches = cast("Sequence[Batch]", result.batches)
     after = max([position, *(batch.next_offset for batch in batches)])
     if isolation == "read_committed":
         batches = without_aborted(batches, result.aborted_transactions or ())
-    records = [record for batch in batches for record in consumer_records(partition, batch, position)]
-    return records, after
+    return batches, after
 
 
-def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) -> list[Record]:
+def delivered_records(batch: Batch, from_offset: int) -> list[DecodedRecord]:
     """Return the records of a batch for a consumer at `from_offset`.
 
     Control batches have none, and a batch may begin before the offset.
     """
     if batch.is_control:
         return []
+    return [record for record in decode_records(batch) if record.offset >= from_offset]
+
+
+def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) -> list[Record]:
+    """Return the `delivered_records` of a batch, each with its topic and partition."""
     topic, number = partition
     records: list[Record] = []
-    for offset, timestamp_ms, key, value, headers in decode_records(batch):
-        if offset >= from_offset:
-            record = _UnfrozenRecord(topic, number, offset, timestamp_ms, key, value, tuple(headers))
-            record.__class__ = Record
-            records.append(record)
+    for offset, timestamp_ms, key, value, headers in delivered_records(batch, from_offset):
+        record = _UnfrozenRecord(topic, number, offset, timestamp_ms, key, value, tuple(headers))
+        record.__class__ = Record
+        records.append(record)
     return records
 
 

@@ -7,6 +7,7 @@ Counterpart: org.apache.kafka.common.record.MemoryRecordsBuilder.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from typing import Protocol
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, ProducerId
 from minikafka.core.records.batch import (
@@ -26,9 +27,35 @@ from minikafka.core.records.batch import (
 from minikafka.core.records.compressors import Codec, compress
 from minikafka.core.records.record_parser import DecodedRecord, decompressed_body
 
+_NO_TIMESTAMP = -1
+_ATTRIBUTES = b"\0"  # of a record: unused so far
+_NULL = b"\1"  # a length of -1
+_NO_HEADERS = b"\0"
+_KEPT_VARINTS = range(1 << 14)
+
+
+class RecordContent(Protocol):
+    """The part of a record that does not depend on its place in a log."""
+
+    @property
+    def timestamp_ms(self) -> int:
+        """The wall-clock time, or -1."""
+
+    @property
+    def key(self) -> bytes | None:
+        """The key; None differs from an empty key."""
+
+    @property
+    def value(self) -> bytes | None:
+        """The value; None is a tombstone."""
+
+    @property
+    def headers(self) -> Sequence[tuple[str, bytes | None]]:
+        """The names and values of the headers."""
+
 
 def build_batch(
-    records: Sequence[DecodedRecord],
+    records: Sequence[RecordContent],
     *,
     base_offset: Offset = 0,
     codec: Codec = Codec.NONE,
@@ -39,6 +66,7 @@ def build_batch(
     control: bool = False,
     transactional: bool = False,
     log_append_time_ms: int | None = None,
+    default_timestamp_ms: int = _NO_TIMESTAMP,
 ) -> Batch:
     """Return a batch of `records` in a new buffer that the caller may change.
 
@@ -54,19 +82,19 @@ def build_batch(
         control: a batch that clients do not deliver, for example a leader change.
         transactional: part of a transaction.
         log_append_time_ms: wall-clock time of all records, for a topic with LogAppendTime.
+        default_timestamp_ms: wall-clock time of the records whose timestamp is -1.
     """
     assert records, "a batch needs at least one record"
     attributes = int(codec)
     attributes |= CONTROL_BIT if control else 0
     attributes |= TRANSACTIONAL_BIT if transactional else 0
-    base_timestamp_ms = records[0].timestamp_ms
-    max_timestamp_ms = max(record.timestamp_ms for record in records)
+    timestamps_ms = [default_timestamp_ms if r.timestamp_ms == _NO_TIMESTAMP else r.timestamp_ms for r in records]
+    base_timestamp_ms = timestamps_ms[0]
+    max_timestamp_ms = max(timestamps_ms)
     if log_append_time_ms is not None:
         attributes |= LOG_APPEND_TIME_BIT
         max_timestamp_ms = log_append_time_ms
-    body = bytearray()
-    for offset_delta, record in enumerate(records):
-        _encode_record(body, record, offset_delta, record.timestamp_ms - base_timestamp_ms)
+    body = _encode_records(records, range(len(records)), timestamps_ms, base_timestamp_ms)
     stored = body if codec is Codec.NONE else compress(codec, body)
     header = (
         base_offset,
@@ -137,13 +165,12 @@ def rebuild_with_records(
         base_timestamp_ms = delete_horizon_ms
     else:
         base_timestamp_ms = records[0].timestamp_ms if records else now_timestamp_ms
-    max_timestamp_ms = max((record.timestamp_ms for record in records), default=now_timestamp_ms)
+    timestamps_ms = [record.timestamp_ms for record in records]
+    max_timestamp_ms = max(timestamps_ms, default=now_timestamp_ms)
     if batch.uses_log_append_time:
         max_timestamp_ms = batch.max_timestamp_ms
-    body = bytearray()
-    for record in records:
-        delta_ms = record.timestamp_ms - base_timestamp_ms
-        _encode_record(body, record, record.offset - batch.base_offset, delta_ms)
+    offset_deltas = [record.offset - batch.base_offset for record in records]
+    body = _encode_records(records, offset_deltas, timestamps_ms, base_timestamp_ms)
     stored = compress(Codec(batch.codec), body) if records and batch.codec else body
     header = (
         batch.base_offset,
@@ -171,31 +198,50 @@ def _assemble_batch(header: Iterable[int], encoded_records: bytes | bytearray) -
     return Batch(memoryview(buffer))
 
 
-def _encode_record(body: bytearray, record: DecodedRecord, offset_delta: int, timestamp_delta_ms: int) -> None:
-    fields = bytearray(1)  # attributes of a record: unused so far
-    _put_varint(fields, timestamp_delta_ms)
-    _put_varint(fields, offset_delta)
-    _put_nullable_bytes(fields, record.key)
-    _put_nullable_bytes(fields, record.value)
-    _put_varint(fields, len(record.headers))
-    for key, value in record.headers:
-        _put_nullable_bytes(fields, key.encode())
-        _put_nullable_bytes(fields, value)
-    _put_varint(body, len(fields))
-    body += fields
+class _Varints(dict[int, bytes]):
+    """The zig-zag encoding of each number. Small ones are kept, because a record has five, and a look-up is cheap."""
+
+    def __missing__(self, number: int) -> bytes:
+        rest = (number << 1) ^ (number >> 63)
+        data = bytearray()
+        while rest > 0x7F:
+            data.append(rest & 0x7F | 0x80)
+            rest >>= 7
+        data.append(rest)
+        encoded = bytes(data)
+        if number in _KEPT_VARINTS:
+            self[number] = encoded
+        return encoded
 
 
-def _put_nullable_bytes(body: bytearray, data: bytes | None) -> None:
-    if data is None:
-        _put_varint(body, -1)
-    else:
-        _put_varint(body, len(data))
-        body += data
+_VARINTS = _Varints()
 
 
-def _put_varint(body: bytearray, value: int) -> None:
-    value = (value << 1) ^ (value >> 63)  # zig-zag
-    while value > 0x7F:
-        body.append(value & 0x7F | 0x80)
-        value >>= 7
-    body.append(value)
+def _encode_records(
+    records: Sequence[RecordContent], offset_deltas: Iterable[int], timestamps_ms: Iterable[int], base_timestamp_ms: int
+) -> bytearray:
+    body = bytearray()
+    for record, offset_delta, timestamp_ms in zip(records, offset_deltas, timestamps_ms, strict=True):
+        key, value, headers = record.key, record.value, record.headers
+        fields = b"".join(
+            (
+                _ATTRIBUTES,
+                _VARINTS[timestamp_ms - base_timestamp_ms],
+                _VARINTS[offset_delta],
+                _NULL if key is None else _VARINTS[len(key)] + key,
+                _NULL if value is None else _VARINTS[len(value)],
+                value or b"",
+                _encode_headers(headers) if headers else _NO_HEADERS,
+            )
+        )
+        body += _VARINTS[len(fields)]
+        body += fields
+    return body
+
+
+def _encode_headers(headers: Sequence[tuple[str, bytes | None]]) -> bytes:
+    parts = [_VARINTS[len(headers)]]
+    for name, value in headers:
+        key = name.encode()
+        parts += _VARINTS[len(key)], key, _NULL if value is None else _VARINTS[len(value)], value or b""
+    return b"".join(parts)

@@ -90,22 +90,10 @@ def decode_records(batch: Batch) -> list[DecodedRecord]:
     """
     # Indexing and slicing is much faster with bytes than with a view.
     data = bytes(decompressed_body(batch))
-    base_offset = batch.base_offset
-    base_timestamp_ms = batch.base_timestamp_ms
-    records: list[DecodedRecord] = []
-    position = 0
-    try:
-        # The count is limited by the size, so that a forged count cannot cause a long loop.
-        for _ in range(_validate_count_fits_data(batch.record_count, data)):
-            record, position = _decode_record(data, position, base_offset, base_timestamp_ms)
-            records.append(record)
-    except (IndexError, UnicodeDecodeError) as error:
-        raise _malformed_error(batch) from error
+    records, position = _decode_run(batch, data, 0, batch.record_count)
     if position != len(data):
         message = f"{len(data) - position} bytes after the last record of {batch!r}"
         raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message)
-    if batch.uses_log_append_time:
-        return [record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records]
     return records
 
 
@@ -116,19 +104,12 @@ def decode_records_in_chunks(batch: Batch, records_per_chunk: int) -> Iterator[l
         KafkaError: as `decode_records`.
     """
     data = bytes(decompressed_body(batch))
-    bases = (batch.base_offset, batch.base_timestamp_ms)
     position = 0
-    try:
-        for done in range(0, _validate_count_fits_data(batch.record_count, data), records_per_chunk):
-            records = []
-            for _ in range(min(records_per_chunk, batch.record_count - done)):
-                record, position = _decode_record(data, position, *bases)
-                records.append(record)
-            if batch.uses_log_append_time:
-                records = [record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records]
-            yield records
-    except (IndexError, UnicodeDecodeError) as error:
-        raise _malformed_error(batch) from error
+    if not 0 <= batch.record_count <= len(data):
+        raise _malformed_error(batch)
+    for done in range(0, batch.record_count, records_per_chunk):
+        records, position = _decode_run(batch, data, position, min(records_per_chunk, batch.record_count - done))
+        yield records
 
 
 def decode_record_keys(batch: Batch) -> list[RecordKey]:
@@ -168,59 +149,65 @@ def decode_records_at(batch: Batch, byte_positions: Iterable[int]) -> list[Decod
         KafkaError: as `decode_records`.
     """
     data = bytes(decompressed_body(batch))
-    bases = (batch.base_offset, batch.base_timestamp_ms)
-    try:
-        records = [_decode_record(data, position, *bases)[0] for position in byte_positions]
-    except (IndexError, UnicodeDecodeError) as error:
-        raise _malformed_error(batch) from error
-    if batch.uses_log_append_time:
-        return [record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records]
-    return records
+    return [record for position in byte_positions for record in _decode_run(batch, data, position, 1)[0]]
 
 
 def _malformed_error(batch: Batch) -> KafkaError:
     return KafkaError(ErrorCode.CORRUPT_MESSAGE, f"records of {batch!r} are malformed")
 
 
-def _decode_record(
-    data: bytes, position: int, base_offset: Offset, base_timestamp_ms: int
-) -> tuple[DecodedRecord, int]:
-    """Return the record at `position`, and the position of the next one.
+def _decode_run(batch: Batch, data: bytes, position: int, count: int) -> tuple[list[DecodedRecord], int]:
+    """Return `count` consecutive records from `position` of the batch's body, and the position after them."""
+    try:
+        # The count is limited by the size, so that a forged count cannot cause a long loop.
+        records, position = _read_records(batch, data, position, _validate_count_fits_data(count, data))
+    except (IndexError, UnicodeDecodeError) as error:
+        raise _malformed_error(batch) from error
+    if position > len(data):  # the end of the data has shortened the value of the last header
+        raise _malformed_error(batch)
+    if batch.uses_log_append_time:
+        records = [record._replace(timestamp_ms=batch.max_timestamp_ms) for record in records]
+    return records, position
 
-    Raises:
-        IndexError: the record's length is wrong, or the data is too short.
+
+def _read_records(batch: Batch, data: bytes, position: int, count: int) -> tuple[list[DecodedRecord], int]:
+    """Read records; raise IndexError if the length of one is wrong, or the data is too short.
+
+    A record has its length, an unused byte of attributes, the deltas of its timestamp and offset, its
+    key, its value and its headers. A call for each number would double the time, so the loop itself
+    reads the numbers of the usual size, and leaves the others to `_read_varint`.
     """
-    length, position = _read_varint(data, position)
-    end = position + length
-    position += 1  # attributes of a record: unused so far
-    # Most of the six numbers have one byte, so avoid a function call for each.
-    if (byte := data[position]) < _MORE:
-        timestamp_delta = _ONE_BYTE[byte]
-        position += 1
-    else:
-        timestamp_delta, position = _read_varint(data, position)
-    if (byte := data[position]) < _MORE:
-        offset_delta = _ONE_BYTE[byte]
-        position += 1
-    else:
-        offset_delta, position = _read_varint(data, position)
-    if data[position] == _NULL:
-        key = None
-        position += 1
-    else:
-        key, position = _read_nullable_bytes(data, position)
-    value, position = _read_nullable_bytes(data, position)
-    headers: tuple[Header, ...] = ()
-    if data[position]:
-        headers, position = _decode_headers(data, position)
-    else:
-        position += 1
-    # This also detects slices that the end of the data has shortened.
-    if position != end or end > len(data):
-        raise IndexError(end)
-    fields = (base_offset + offset_delta, base_timestamp_ms + timestamp_delta, key, value, headers)
+    base_offset, base_timestamp_ms = batch.base_offset, batch.base_timestamp_ms
     # A named tuple's constructor is a Python function, which would add a call for each record.
-    return tuple.__new__(DecodedRecord, fields), position
+    new_record = tuple.__new__
+    records: list[DecodedRecord] = []
+    for _ in range(count):
+        if (byte := data[position]) < _MORE:
+            length, position = _ONE_BYTE[byte], position + 1
+        else:
+            length, position = _read_varint(data, position)
+        end = position + length
+        if (byte := data[position + 1]) < _MORE:
+            timestamp_delta, position = _ONE_BYTE[byte], position + 2
+        else:
+            timestamp_delta, position = _read_varint(data, position + 1)
+        if (byte := data[position]) < _MORE:
+            offset_delta, position = _ONE_BYTE[byte], position + 1
+        elif not byte & 1 and (second := data[position + 1]) < _MORE:  # 64 to 8,191
+            offset_delta, position = (byte - _MORE) >> 1 | second << 6, position + 2
+        else:
+            offset_delta, position = _read_varint(data, position)
+        key, position = (None, position + 1) if data[position] == _NULL else _read_nullable_bytes(data, position)
+        value, position = _read_nullable_bytes(data, position)
+        if data[position]:
+            headers, position = _decode_headers(data, position)
+        else:
+            headers, position = (), position + 1
+        if position != end:
+            raise IndexError(end)
+        fields = (base_offset + offset_delta, base_timestamp_ms + timestamp_delta, key, value, headers)
+        records.append(new_record(DecodedRecord, fields))
+    return records, position
 
 
 def _decode_headers(data: bytes, position: int) -> tuple[tuple[Header, ...], int]:

@@ -258,9 +258,9 @@ async def test_searching_a_large_batch_does_not_block_the_brokers(monkeypatch: p
 
     work, most = [0], 0
 
-    def counting(function: Any) -> Any:
+    def counting(function: Any, records_of: Any = lambda *_: 1) -> Any:
         def counted(*arguments: Any) -> Any:
-            work[0] += 1
+            work[0] += records_of(*arguments)
             return function(*arguments)
 
         return counted
@@ -268,7 +268,8 @@ async def test_searching_a_large_batch_does_not_block_the_brokers(monkeypatch: p
     async with serving() as api:
         await api.cluster.create_topic("orders")
         await api.cluster.produce("orders", ["b", *["a"] * 10_000])
-        monkeypatch.setattr(record_parser, "_decode_record", counting(record_parser._decode_record))
+        read_records = counting(record_parser._read_records, lambda _batch, _data, _position, count: count)
+        monkeypatch.setattr(record_parser, "_read_records", read_records)
         monkeypatch.setattr(record_search, "_record_size", counting(record_search._record_size))
         search = asyncio.create_task(searched(api, text="b"))
         while not search.done():

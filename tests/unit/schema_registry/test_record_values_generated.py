@@ -196,7 +196,8 @@ def copy_as_json(schema: SchemaWithReferences, value: bytes, headers: list[tuple
     assert original is not None
     text = build_payload_decoder(schema)(original.data)
     encoder = LineEncoder({"value": build_payload_encoder(schema)})
-    record = encoder.encode(OutgoingRecord(None, text.encode(), tuple(headers)))
+    record = OutgoingRecord(None, text.encode(), tuple(headers))
+    encoder.encode(record)
     copy = split_schema_id("value", record.value, record.headers)
     assert copy is not None
     assert copy.schema == schema.id

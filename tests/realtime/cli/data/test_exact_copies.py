@@ -244,9 +244,9 @@ async def test_truncation_fails_a_read_to_the_end_and_repeats_nothing_for_a_foll
         with pytest.raises(IncompleteRead, match="was truncated to offset 1"):
             _ = [records async for records in reader.fetch(stop_at_end=True)]
         async with aclosing(follower.fetch(stop_at_end=False)) as fetches:
-            assert await anext(fetches) == []
+            assert await anext(fetches) == (("orders", 0), [])
             await cluster.produce("orders", "new")
-            while not (records := await anext(fetches)):
+            while not (records := (await anext(fetches))[1]):
                 pass
         assert [record.value for record in records] == [b"new"]
         assert "truncated to offset 1" in jumps[0]

@@ -134,7 +134,7 @@ def test_registry_failure_is_reported_without_the_password(cluster, cli, stdin):
 @pytest.mark.parametrize("form", ["value", "key", "full", "json"])
 def test_consume_prints_no_control_characters_from_records_to_a_terminal(form, cluster, client, cli, monkeypatch):
     """Data with an unknown schema stays as it is, with one note."""
-    monkeypatch.setattr("minikafka.cli.data.consume_command.is_stdout_terminal", lambda: True)
+    monkeypatch.setattr("minikafka.cli.data.record_lines.is_stdout_terminal", lambda: True)
     topic = f"terminal-{form}"
     cluster.create_topic(topic)
     value = avro.AvroSerializer(client, AVRO)({"name": EVIL}, context(topic))

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.data.produce_input import LineFormat, RecordParser, read_records
-from minikafka.cluster.client.values import OutgoingRecord
+from minikafka.cli.data.record_writer import NumberedRecord
 from minikafka.harness.user_files import InvalidInput
 
 DUMPED = b'{"topic": "t", "partition": 0, "offset": 0, "timestamp_ms": 5, "key": "k", "value": "v"}\n'
@@ -19,22 +19,22 @@ def line_format(form: str | None = None, separator: str | None = None, *headers:
     return LineFormat.from_options("t", form, separator, headers, has_key_schema=False)
 
 
-def parse(data: bytes, options: LineFormat) -> list[OutgoingRecord]:
+def parse(data: bytes, options: LineFormat) -> list[NumberedRecord]:
     parser = RecordParser(options)
     found = []
     for piece in (data, b""):
         records, problem = parser.parse(piece)
         if problem is not None:
             raise problem
-        found += [numbered.record for numbered in records]
+        found += records
     return found
 
 
 def test_key_ends_at_the_first_separator_and_each_header_is_kept() -> None:
     headers = (("h", b"1"), ("h", b"2"))
     assert parse(b"k::a::b\n\n::\n", line_format(None, "::", "h=1", "h=2")) == [
-        OutgoingRecord(b"k", b"a::b", headers),
-        OutgoingRecord(b"", b"", headers),
+        NumberedRecord(b"k", b"a::b", headers, line=1),
+        NumberedRecord(b"", b"", headers, line=3),
     ]
 
 
@@ -72,7 +72,7 @@ async def test_large_file_is_checked_to_its_end_before_the_first_record(tmp_path
     sizes: list[int] = []
     with path.open("rb") as file:
         lists = read_records(file.fileno(), line_format(), on_read=sizes.append)
-        assert [numbered.record.value async for records in lists for numbered in records] == lines
+        assert [numbered.value async for records in lists for numbered in records] == lines
     assert sum(sizes) == path.stat().st_size
     path.write_bytes(b"\n".join([*lines, DUMPED]))
     with path.open("rb") as file, pytest.raises(InvalidInput, match="line 101"):
@@ -86,7 +86,7 @@ async def test_slow_pipe_gives_each_line_as_it_arrives_up_to_a_problem() -> None
         for data in (b"k:first\n", b"k:second\ndamaged\n"):
             os.write(writer, data)
             [numbered] = await anext(lists)
-            assert numbered.record.value == data[2:].split()[0]
+            assert numbered.value == data[2:].split()[0]
         with pytest.raises(InvalidInput, match="line 3"):
             await anext(lists)
     finally:

@@ -97,7 +97,7 @@ async def test_consumer_stops_at_the_end_that_it_recorded(cluster: Cluster) -> N
     consumer = RemoteConsumer(remote, "orders")
     await consumer.start(tail=None)
     cluster.produce("orders", "late", partition=0)
-    counts = [len(records) async for records in consumer.fetch(stop_at_end=True)]
+    counts = [len(records) async for _, records in consumer.fetch(stop_at_end=True)]
     await remote.close()
     assert sum(counts) == 10
 
@@ -112,7 +112,7 @@ async def test_consumer_follows_partitions_and_leaders_until_its_topic_is_delete
         async with aclosing(consumer.fetch(stop_at_end=False)) as fetches:
 
             async def next_value() -> bytes | None:
-                while not (records := await anext(fetches)):
+                while not (records := (await anext(fetches))[1]):
                     pass
                 return records[0].value
 
