@@ -12,6 +12,7 @@ import json
 import re
 from collections.abc import Iterator, Sequence, Set
 from contextlib import suppress
+from functools import lru_cache
 from typing import Any
 
 import msgspec
@@ -29,6 +30,7 @@ _FIELDS_BY_TOOL: dict[str | None, tuple[str, str, str]] = {
     "rpk": ("value", "timestamp", "_schema"),
 }
 """The names of the value and the time, and the suffix of the field that marks a part as decoded."""
+_LAYOUTS_MAX = 64
 _NOT_WHOLE = ("value_size", "key_error", "payload_error")
 
 # Numbers stay text: a float would change their digits.
@@ -169,9 +171,10 @@ def parse_record(entry: bytes, where: str) -> InputRecord:
     tool = None
     try:
         fields = _parse_json_object(text)
-        tool = _detect_dump_tool(fields.keys())
+        layout = _find_layout(tuple(fields))
+        tool = layout.tool
         # kcat writes the bytes of a record as they are, so only its dumps need not be UTF-8.
-        record = _record_from_fields(fields, tool, "surrogateescape" if tool == "kcat" else "strict")
+        record = _record_from_fields(fields, layout, "surrogateescape" if tool == "kcat" else "strict")
     except (TypeError, ValueError) as error:
         if tool != "kcat" and b'"tstype"' not in entry and (not is_utf8 or b"\0" in entry):
             raise InvalidInput(f"{where} is not UTF-8: save the file as UTF-8") from error
@@ -192,35 +195,55 @@ def _has_replacement(record: InputRecord) -> bool:
     return any(_REPLACEMENT in part for part in parts if part)
 
 
-def _record_from_fields(fields: dict[str, Any], tool: str | None, errors: str) -> InputRecord:
-    if tool is None and "value" not in fields:
+class _Layout(Struct, frozen=True):
+    """The meaning of a record's fields, which follows from their names alone.
+
+    Args:
+        tool: the tool that has printed the record; None if it was written by hand.
+        decoded_parts: "key" and "value", if a schema has decoded them.
+    """
+
+    tool: str | None
+    value_field: str
+    time_field: str
+    decoded_parts: tuple[str, ...]
+
+
+@lru_cache(_LAYOUTS_MAX)
+def _find_layout(field_names: tuple[str, ...]) -> _Layout:
+    """Return the layout that most lines of a file share; raise ValueError if these are not the fields of a record."""
+    names = set(field_names)
+    tool = _detect_dump_tool(names)
+    if tool is None and "value" not in names:
         raise ValueError('it has no "value" (a tombstone has the value null)')
-    if tool in (None, "minikafka") and not fields.keys() <= _OF_CONSUME:
-        _check_other_fields(fields, is_dump=tool is not None)
+    if tool in (None, "minikafka"):
+        _check_other_fields(names, is_dump=tool is not None)
     value_field, time_field, schema_suffix = _FIELDS_BY_TOOL.get(tool, ("value", "timestamp_ms", "_schema"))
-    key, value, headers = fields.get("key"), fields.get(value_field), fields.get("headers")
-    decoded: tuple[tuple[str, bytes], ...] = ()
-    if f"key{schema_suffix}" in fields:
-        decoded += (("key", msgspec.json.encode(key)),)
-    if f"value{schema_suffix}" in fields:
-        decoded += (("value", msgspec.json.encode(value)),)
-    texts = dict(decoded)
+    decoded_parts = tuple(part for part in ("key", "value") if part + schema_suffix in names)
+    return _Layout(tool, value_field, time_field, decoded_parts)
+
+
+def _record_from_fields(fields: dict[str, Any], layout: _Layout, errors: str) -> InputRecord:
+    key, value, headers = fields.get("key"), fields.get(layout.value_field), fields.get("headers")
+    texts = {}
+    for part in layout.decoded_parts:
+        texts[part] = msgspec.json.encode(key if part == "key" else value)
     return InputRecord(
         "",
         str(fields.get("topic") or ""),
         _integer_field(fields, "partition"),
         texts.get("key") or _to_bytes(key, errors),
         texts.get("value") or _to_bytes(value, errors),
-        tuple(_parse_headers(headers, errors, is_flat=tool == "kcat")) if headers else (),
-        _integer_field(fields, time_field),
-        decoded,
+        tuple(_parse_headers(headers, errors, is_flat=layout.tool == "kcat")) if headers else (),
+        _integer_field(fields, layout.time_field),
+        tuple(texts.items()) if texts else (),
     )
 
 
-def _check_other_fields(fields: dict[str, Any], *, is_dump: bool) -> None:
+def _check_other_fields(names: Set[str], *, is_dump: bool) -> None:
     """Refuse an unknown field. A dump may have notes besides its record, unless they hide its time."""
-    for name in sorted(fields.keys() - _OF_CONSUME):
-        if "timestamp_ms" not in fields and _TIME_NAME.search(name) and not name.lower().endswith("type"):
+    for name in sorted(names - _OF_CONSUME):
+        if "timestamp_ms" not in names and _TIME_NAME.search(name) and not name.lower().endswith("type"):
             raise ValueError(f'it has the unknown field {name!r}, but the time of a record is "timestamp_ms"')
         if not is_dump:
             raise ValueError(f"it has the unknown field {name!r}")

@@ -171,7 +171,7 @@ class RecordSchemas:
                 return {**about, "error": f"cannot decode the data: {error!s:.300}"}
 
         with enforce_work_limit():
-            return [None if part is None else decode_part(*part) for part in parts]
+            return [None if part is None else decode_part(part.schema, part.data) for part in parts]
 
 
 def _schema_with_references(state: RegistryState, schema: StoredSchema) -> SchemaWithReferences:

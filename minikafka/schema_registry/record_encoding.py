@@ -10,11 +10,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from functools import partial
+from functools import cache, partial
 from typing import Any, TypeAlias
 
 import msgspec
 
+from minikafka.core.records.varints import VARINTS
 from minikafka.schema_registry.avro.avro_values import build_avro_writer
 from minikafka.schema_registry.json.json_types import COMBINATIONS, JsonDocuments
 from minikafka.schema_registry.json.json_validation import build_json_validator
@@ -26,7 +27,6 @@ from minikafka.schema_registry.record_values import (
     SchemaMismatch,
     check_json_nesting,
     decode_json_bytes,
-    encode_varint,
     mismatch_error,
     parse_exact_json,
 )
@@ -69,30 +69,26 @@ def build_payload_encoder(
         raise ValueError(f"only Protobuf has messages: leave out {protobuf_message}")
     _refuse_write_rule(schema)
     try:
-        if schema.schema_type == "PROTOBUF":
-            write = _protobuf_writer(schema, protobuf_message, is_native=native_json)
-        elif schema.schema_type == "JSON":
-            write = partial(
-                _encode_json, build_json_validator(schema, refuse_unbounded_patterns=refuse_unbounded_patterns)
-            )
-        else:
-            write = build_avro_writer(schema.avro_type(), is_native=native_json)
+        write = _build_value_writer(schema, protobuf_message, refuse_unbounded_patterns, native_json)
     except InvalidSchema as error:
         raise ValueError(f"schema {schema.id} is invalid: {error}") from None
+    parse = json.loads if schema.schema_type == "JSON" else parse_exact_json
+    # In Avro, an object that names the branch of a union can surround each level.
+    brackets_per_level = 2 if schema.schema_type == "AVRO" else 1
+    prefix = add_schema_id(schema.id, b"")
 
     def encode(text: str | bytes) -> bytes:
         try:
             text = decode_json_bytes(text)
-            # In Avro, an object that names the branch of a union can surround each level.
-            check_json_nesting(text, 2 if schema.schema_type == "AVRO" else 1)
-            value = json.loads(text) if schema.schema_type == "JSON" else parse_exact_json(text)
+            check_json_nesting(text, brackets_per_level)
+            value = parse(text)
         except NestedTooDeeply as error:
             raise SchemaMismatch(str(error)) from None
         except (ValueError, RecursionError) as error:
             raise NoJson(str(error)) from None
         try:
             with enforce_work_limit():
-                return add_schema_id(schema.id, write(text if schema.schema_type == "JSON" else value))
+                return prefix + write(value, text)
         except InvalidSchema:
             raise SchemaMismatch("it is nested too deeply, or has too many values") from None
         except Exception as error:  # each library has errors of its own
@@ -100,6 +96,19 @@ def build_payload_encoder(
             raise SchemaMismatch(why if len(why) <= _REASON_MAX else f"{why[:_REASON_MAX]}…") from error
 
     return encode
+
+
+def _build_value_writer(
+    schema: SchemaWithReferences, protobuf_message: str | None, refuse_unbounded_patterns: bool, is_native: bool
+) -> Callable[[Any, str], bytes]:
+    """Return a function that gets a parsed value with its JSON text, and returns its data."""
+    if schema.schema_type == "JSON":
+        return partial(_encode_json, build_json_validator(schema, refuse_unbounded_patterns=refuse_unbounded_patterns))
+    if schema.schema_type == "PROTOBUF":
+        write = _protobuf_writer(schema, protobuf_message, is_native=is_native)
+    else:
+        write = build_avro_writer(schema.avro_type(), is_native=is_native)
+    return lambda value, _: write(value)
 
 
 def describes_array(schema: SchemaWithReferences) -> bool:
@@ -134,7 +143,7 @@ def _protobuf_writer(schema: SchemaWithReferences, name: str | None, *, is_nativ
     file, pool = schema.protobuf_file()
     messages = FileMessages(file, pool)
     chosen = messages.find(name) if name else None
-    class_of = import_optional("google.protobuf.message_factory").GetMessageClass
+    class_of = cache(import_optional("google.protobuf.message_factory").GetMessageClass)
     json_format = import_optional("google.protobuf.json_format")
 
     def write(value: Any) -> bytes:
@@ -148,17 +157,17 @@ def _protobuf_writer(schema: SchemaWithReferences, name: str | None, *, is_nativ
             raise
         # The data begins with the path of its message in the file. [0] is written as one zero.
         path = message.path
-        prefix = b"\0" if path == (0,) else b"".join(map(encode_varint, (len(path), *path)))
+        prefix = b"\0" if path == (0,) else b"".join(VARINTS[number] for number in (len(path), *path))
         return prefix + bytes(parsed.SerializeToString())
 
     return write
 
 
-def _encode_json(validator: Any, text: str) -> bytes:
+def _encode_json(validator: Any, value: Any, text: str) -> bytes:
     """Return a valid text on one line. Its numbers keep their digits."""
     if "NaN" in text or "Infinity" in text:
         _refuse_non_finite_numbers(json.loads(text, parse_float=str), "$")
-    for error in validator.iter_errors(json.loads(text)):
+    for error in validator.iter_errors(value):
         raise SchemaMismatch(f"{error.json_path}: {error.message}")
     return msgspec.json.format(text, indent=0).encode()
 

@@ -38,14 +38,18 @@ class NestedTooDeeply(ValueError):
     """A value has too many levels. Unlike after a `SchemaMismatch`, no other branch of a union is tried."""
 
 
-def mismatch_error(path: str, expected: str, value: Any, fix: str = "") -> SchemaMismatch:
-    """Return the error for a field whose value is not what its schema expects."""
+def mismatch_error(path: object, expected: str, value: Any, fix: str = "") -> SchemaMismatch:
+    """Return the error for a field whose value is not what its schema expects.
+
+    Args:
+        path: its text names the field. An object can put off writing a path until an error needs it.
+    """
     shown = str(value) if isinstance(value, Decimal) else json.dumps(value, ensure_ascii=False, default=float)
     shown = shown[:60].encode(errors="backslashreplace").decode()  # it may contain half of a surrogate pair
     return SchemaMismatch(f"{path} must be {expected}, not {shown}" + (fix and f"; {fix}"))
 
 
-def text_for_decimal_error(path: str, value: Any) -> SchemaMismatch:
+def text_for_decimal_error(path: object, value: Any) -> SchemaMismatch:
     """Return the error for a decimal that is not a number, and so may be an amount or the bytes of another one."""
     fix = "if the input has the bytes of its decimals, add --native-json" if isinstance(value, str | dict) else ""
     return mismatch_error(path, "a number without quotes", value, fix)
@@ -125,7 +129,7 @@ def keeps_digits(kind: str, number: float | Decimal) -> bool:
     return Decimal(f"{nearest_float(kind, number):.{len(digits)}g}") == number
 
 
-def convert_to_float(kind: str, number: float | Decimal, path: str) -> float:
+def convert_to_float(kind: str, number: float | Decimal, path: object) -> float:
     """Return the nearest "float" or "double" for a finite number.
 
     Raises:
@@ -138,7 +142,7 @@ def convert_to_float(kind: str, number: float | Decimal, path: str) -> float:
     return nearest
 
 
-def split_decimal(number: Decimal, path: str) -> tuple[bytes, int]:
+def split_decimal(number: Decimal, path: object) -> tuple[bytes, int]:
     """Return the bytes of a number without its point, and its scale, as Java's `BigDecimal` has them.
 
     >>> split_decimal(Decimal("0.50"), "$")
@@ -160,17 +164,6 @@ def encode_signed(number: int, size: int | None = None) -> bytes:
     return number.to_bytes(max(number, ~number).bit_length() // 8 + 1 if size is None else size, "big", signed=True)
 
 
-def encode_varint(value: int) -> bytes:
-    """Return a zigzag varint."""
-    rest = (value << 1) ^ (value >> 63)
-    data = bytearray()
-    while rest > 127:
-        data.append(rest & 127 | 128)
-        rest >>= 7
-    data.append(rest)
-    return bytes(data)
-
-
 class ByteReader(BytesIO):
     """Encoded data; each method raises ValueError if the data does not fit."""
 
@@ -182,13 +175,15 @@ class ByteReader(BytesIO):
 
     def read_varint(self) -> int:
         """Read a zigzag varint."""
-        value = 0
-        for shift in range(0, 70, 7):
+        (byte,) = self.read(1) or self.read_exactly(1)
+        value, shift = byte & 127, 7
+        while byte > 127:
+            if shift > 64:
+                raise ValueError("it has a number of more than 64 bits")
             (byte,) = self.read(1) or self.read_exactly(1)
             value |= (byte & 127) << shift
-            if byte < 128:
-                return (value >> 1) ^ -(value & 1)
-        raise ValueError("it has a number of more than 64 bits")
+            shift += 7
+        return (value >> 1) ^ -(value & 1)
 
     def read_index(self, count: int) -> int:
         """Read the index of one of `count` choices."""

@@ -10,7 +10,7 @@ many paths to one type. `collect_nested_incompatibilities` therefore visits each
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from typing import Any, NamedTuple, TypeAlias
 
@@ -31,25 +31,27 @@ _STEPS_BETWEEN_PAUSES = 500
 
 
 class _Count:
-    def __init__(self) -> None:
-        self.left = STEPS_MAX
-        self.next_pause = STEPS_MAX
+    """The steps of one block. It is a class, because a generator would cost as much as decoding a small record."""
+
+    __slots__ = ("_token", "left", "next_pause")
+
+    def __enter__(self) -> None:
+        self.left = self.next_pause = STEPS_MAX
+        self._token = _COUNT.set(self)
+
+    def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
+        _COUNT.reset(self._token)
+        if isinstance(error, RecursionError):
+            raise InvalidSchema("the schema is nested too deeply for Python's stack") from None
 
 
 _COUNT: ContextVar[_Count | None] = ContextVar("count", default=None)
 _PAUSE: ContextVar[Callable[[], None] | None] = ContextVar("pause", default=None)
 
 
-@contextmanager
-def enforce_work_limit() -> Iterator[None]:
+def enforce_work_limit() -> AbstractContextManager[None]:
     """Allow `STEPS_MAX` steps in the block. Steps outside of such a block are not counted."""
-    token = _COUNT.set(_Count())
-    try:
-        yield
-    except RecursionError:
-        raise InvalidSchema("the schema is nested too deeply for Python's stack") from None
-    finally:
-        _COUNT.reset(token)
+    return _Count()
 
 
 @contextmanager

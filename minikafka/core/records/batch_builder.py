@@ -26,12 +26,12 @@ from minikafka.core.records.batch import (
 )
 from minikafka.core.records.compressors import Codec, compress
 from minikafka.core.records.record_parser import DecodedRecord, decompressed_body
+from minikafka.core.records.varints import VARINTS
 
 _NO_TIMESTAMP = -1
 _ATTRIBUTES = b"\0"  # of a record: unused so far
 _NULL = b"\1"  # a length of -1
 _NO_HEADERS = b"\0"
-_KEPT_VARINTS = range(1 << 14)
 
 
 class RecordContent(Protocol):
@@ -198,25 +198,6 @@ def _assemble_batch(header: Iterable[int], encoded_records: bytes | bytearray) -
     return Batch(memoryview(buffer))
 
 
-class _Varints(dict[int, bytes]):
-    """The zig-zag encoding of each number. Small ones are kept, because a record has five, and a look-up is cheap."""
-
-    def __missing__(self, number: int) -> bytes:
-        rest = (number << 1) ^ (number >> 63)
-        data = bytearray()
-        while rest > 0x7F:
-            data.append(rest & 0x7F | 0x80)
-            rest >>= 7
-        data.append(rest)
-        encoded = bytes(data)
-        if number in _KEPT_VARINTS:
-            self[number] = encoded
-        return encoded
-
-
-_VARINTS = _Varints()
-
-
 def _encode_records(
     records: Sequence[RecordContent], offset_deltas: Iterable[int], timestamps_ms: Iterable[int], base_timestamp_ms: int
 ) -> bytearray:
@@ -226,22 +207,22 @@ def _encode_records(
         fields = b"".join(
             (
                 _ATTRIBUTES,
-                _VARINTS[timestamp_ms - base_timestamp_ms],
-                _VARINTS[offset_delta],
-                _NULL if key is None else _VARINTS[len(key)] + key,
-                _NULL if value is None else _VARINTS[len(value)],
+                VARINTS[timestamp_ms - base_timestamp_ms],
+                VARINTS[offset_delta],
+                _NULL if key is None else VARINTS[len(key)] + key,
+                _NULL if value is None else VARINTS[len(value)],
                 value or b"",
                 _encode_headers(headers) if headers else _NO_HEADERS,
             )
         )
-        body += _VARINTS[len(fields)]
+        body += VARINTS[len(fields)]
         body += fields
     return body
 
 
 def _encode_headers(headers: Sequence[tuple[str, bytes | None]]) -> bytes:
-    parts = [_VARINTS[len(headers)]]
+    parts = [VARINTS[len(headers)]]
     for name, value in headers:
         key = name.encode()
-        parts += _VARINTS[len(key)], key, _NULL if value is None else _VARINTS[len(value)], value or b""
+        parts += VARINTS[len(key)], key, _NULL if value is None else VARINTS[len(value)], value or b""
     return b"".join(parts)

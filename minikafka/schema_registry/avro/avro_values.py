@@ -10,7 +10,7 @@ fastavro is not used, because it stores 1.5 and `true` as the long 1, and 1e39 a
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, KeysView, Sequence
 from contextlib import suppress
 from datetime import date
 from decimal import Decimal
@@ -21,7 +21,9 @@ from typing import Any, Literal, NamedTuple
 from uuid import UUID
 
 import msgspec
+from msgspec.structs import replace
 
+from minikafka.core.records.varints import VARINTS
 from minikafka.schema_registry.avro.avro_types import AvroType
 from minikafka.schema_registry.record_values import (
     EXPONENT_MAX,
@@ -33,7 +35,6 @@ from minikafka.schema_registry.record_values import (
     convert_to_float,
     decimal_from_bytes,
     encode_signed,
-    encode_varint,
     format_json,
     is_number,
     keeps_digits,
@@ -47,7 +48,7 @@ from minikafka.schema_registry.schema_limits import count_toward_work_limit
 _BITS = {"int": 32, "long": 64}
 _NUMERIC_KINDS = (*_BITS, "float", "double")
 _PRECISION_MAX = 1_000
-_UNIONS_MAX = 4_096
+_INDEXED_TYPES_MAX = 4_096
 _DAY = re.compile(r"\d{4}-\d\d-\d\d")
 """`date.fromisoformat` also accepts a whole week, and ignores the last two of ten digits."""
 _ISO_DURATION = re.compile(r"-?P[0-9T][0-9.,YMWDTHS]*[YMWDHS]")
@@ -82,27 +83,39 @@ _TIME_TYPES = {
 
 
 class _Place(msgspec.Struct, gc=False):
-    """Where a value is in its record.
+    """Where a value is in its record. Its text names the value in an error.
+
+    All values of one container use the same place in turn, so write an error before `step` moves on.
 
     Attributes:
         form: a schema's default is in the native form, except that its unions are bare.
         choices: the results for the objects of this record that were tried with several branches.
             Without them, the work would double with each level of a recursive union.
-        levels: the number of records, arrays and maps around the value.
+        levels: the number of records, arrays and maps around the value, which is the length of the chain of `outer`.
+        step: the name of the value in its record or map, or its index in its array.
     """
 
     form: Literal["default form", "native form", "schema's default"]
     choices: dict[tuple[AvroType, int], bytes | str]
-    path: str = "$"
     levels: int = 0
+    outer: _Place | None = None
+    step: str | int = ""
 
-    def inside(self, step: str) -> _Place:
-        """Return the place of a field or an item."""
-        return _Place(self.form, self.choices, self.path + step, self.levels + 1)
+    def enter(self) -> _Place:
+        """Return the place for the fields or the items of this value."""
+        check_nesting(self.levels + 1)
+        return _Place(self.form, self.choices, self.levels + 1, self)
 
     @property
-    def name(self) -> str:
-        """The name of the value in an error."""
+    def path(self) -> str:
+        """The steps from the whole record to the value, as in `$.items[0]`."""
+        place, steps = self, []
+        while place.outer is not None:
+            steps.append(f"[{place.step}]" if isinstance(place.step, int) else f".{place.step}")
+            place = place.outer
+        return "$" + "".join(reversed(steps))
+
+    def __str__(self) -> str:
         return f"the default of {self.path}" if self.form == "schema's default" else self.path
 
 
@@ -115,48 +128,69 @@ def build_avro_writer(root: AvroType, *, is_native: bool) -> Callable[[Any], byt
 
 def _encode(avro_type: AvroType, value: Any, place: _Place) -> bytes:
     count_toward_work_limit(3)
-    kind = avro_type.kind
-    if kind == "union":
-        return _encode_union(avro_type, value, place)
-    if kind in ("bytes", "fixed"):
-        data = _encode_bytes(avro_type, value, place)
-        return data if kind == "fixed" else _prefix_with_length(data)
-    if kind == "array" and isinstance(value, list):
-        check_nesting(place.levels + 1)
-        items = [_encode(avro_type.parts[0], item, place.inside(f"[{at}]")) for at, item in enumerate(value)]
-    elif kind in ("record", "error", "map") and isinstance(value, dict):
-        check_nesting(place.levels + 1)
-        if kind != "map":
-            return _encode_record(avro_type, value, place)
-        items = [
-            _encode_string(name, f"a key of {place.name}") + _encode(avro_type.parts[0], item, place.inside(f".{name}"))
-            for name, item in value.items()
-        ]
-    else:
-        return _encode_scalar(avro_type, value, place)
-    return (encode_varint(len(items)) if items else b"") + b"".join(items) + b"\0"
+    return _ENCODERS[avro_type.kind](avro_type, value, place)
+
+
+def _wrong_type_error(avro_type: AvroType, value: Any, place: _Place) -> SchemaMismatch:
+    return mismatch_error(place, f"of type {avro_type.kind}", value, _advise_on_quotes(avro_type.kind, value))
 
 
 def _prefix_with_length(data: bytes) -> bytes:
-    return encode_varint(len(data)) + data
+    return VARINTS[len(data)] + data
 
 
-def _encode_record(avro_type: AvroType, value: dict[str, Any], place: _Place) -> bytes:
-    names = {field.name: None for field in avro_type.fields}
-    for name in value:
-        if name not in names:
-            raise SchemaMismatch(f"{place.name} has no field {name}; its fields are: {', '.join(names)}")
+# --- containers --------------------------------------------------------------------------------
+
+
+@lru_cache(_INDEXED_TYPES_MAX)
+def _field_names(record: AvroType) -> KeysView[str]:
+    return {field.name: None for field in record.fields}.keys()
+
+
+def _encode_record(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if not isinstance(value, dict):
+        raise _wrong_type_error(avro_type, value, place)
+    inner = place.enter()
+    names = _field_names(avro_type)
+    if not value.keys() <= names:
+        unknown = next(name for name in value if name not in names)
+        raise SchemaMismatch(f"{place} has no field {unknown}; its fields are: {', '.join(names)}")
     parts = []
     for field in avro_type.fields:
-        inner = place.inside(f".{field.name}")
+        inner.step = field.name
         if field.name in value:
             parts.append(_encode(field.type, value[field.name], inner))
         elif field.default is msgspec.UNSET:
             raise SchemaMismatch(f"{inner.path} is missing, and has no default")
         else:
-            inner.form = "schema's default"
-            parts.append(_encode(field.type, field.default, inner))
+            parts.append(_encode(field.type, field.default, replace(inner, form="schema's default")))
     return b"".join(parts)
+
+
+def _encode_array(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if not isinstance(value, list):
+        raise _wrong_type_error(avro_type, value, place)
+    inner = place.enter()
+    items = []
+    for index, item in enumerate(value):
+        inner.step = index
+        items.append(_encode(avro_type.parts[0], item, inner))
+    return _join_block(items)
+
+
+def _encode_map(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if not isinstance(value, dict):
+        raise _wrong_type_error(avro_type, value, place)
+    inner = place.enter()
+    items = []
+    for name, item in value.items():
+        inner.step = name
+        items.append(_encode_text(name, place, "a key of ") + _encode(avro_type.parts[0], item, inner))
+    return _join_block(items)
+
+
+def _join_block(items: Sequence[bytes]) -> bytes:
+    return (VARINTS[len(items)] if items else b"") + b"".join(items) + b"\0"
 
 
 # --- unions ------------------------------------------------------------------------------------
@@ -172,7 +206,7 @@ class _Branches(NamedTuple):
 
     by_name: dict[str, int]
     by_shape: dict[str, list[int]]
-    field_names: dict[int, frozenset[str]]
+    field_names: dict[int, KeysView[str]]
 
 
 _SHAPES = {type(None): "null", bool: "boolean", list: "array", dict: "object", str: "text"}
@@ -196,7 +230,7 @@ def _shapes_of_type(avro_type: AvroType) -> Sequence[str]:
     return ["number"] if _is_decimal(avro_type) else ["text", "not finite"]
 
 
-@lru_cache(_UNIONS_MAX)
+@lru_cache(_INDEXED_TYPES_MAX)
 def _index_branches(union: AvroType) -> _Branches:
     branches = _Branches({}, {}, {})
     for index, branch in enumerate(union.parts):
@@ -204,7 +238,7 @@ def _index_branches(union: AvroType) -> _Branches:
         for shape in _shapes_of_type(branch):
             branches.by_shape.setdefault(shape, []).append(index)
         if branch.kind in ("record", "error"):
-            branches.field_names[index] = frozenset(field.name for field in branch.fields)
+            branches.field_names[index] = _field_names(branch)
     return branches
 
 
@@ -233,16 +267,21 @@ def _expected_loss(branch: AvroType, value: Any) -> tuple[bool, bool]:
 
 
 def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
+    """Encode a value in the branch that it names, or else in the first of its possible branches that it fits.
+
+    Only a bare object must fit exactly one branch, because two records can give it different meanings. So all
+    its branches are tried, and the result, bytes or a refusal, is kept in `place.choices`.
+    """
     branches = _index_branches(union)
     indexes: Sequence[int]
     if place.form == "schema's default":  # it belongs to the first branch that it fits
         indexes = range(len(union.parts))
     elif (index := _named_branch(branches, value)) is not None:
         [inner] = value.values()
-        return encode_varint(index) + _encode(union.parts[index], inner, place)
+        return VARINTS[index] + _encode(union.parts[index], inner, place)
     elif place.form == "native form" and value is not None:
         expected = f"an object whose only key is the name of a branch ({', '.join(branches.by_name)})"
-        raise mismatch_error(place.name, expected, value, "for bare values, leave out --native-json")
+        raise mismatch_error(place, expected, value, "for bare values, leave out --native-json")
     else:
         indexes = _possible_branches(union, branches, value)
     must_be_unique = len(indexes) > 1 and isinstance(value, dict) and place.form == "default form"
@@ -251,7 +290,7 @@ def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
         fits, errors = {}, []
         for index in indexes:
             try:
-                data = encode_varint(index) + _encode(union.parts[index], value, place)
+                data = VARINTS[index] + _encode(union.parts[index], value, place)
             except SchemaMismatch as error:
                 errors.append(str(error))
                 continue
@@ -269,7 +308,7 @@ def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
 def _explain_refusal(union: AvroType, value: Any, place: _Place, fitting: Sequence[str], errors: Sequence[str]) -> str:
     """Return why a bare value has no branch, given the names of those that it fits and the errors of others."""
     if fitting:
-        return f'{place.name} fits both {fitting[0]} and {fitting[1]}; name its branch, as in {{"{fitting[0]}": ...}}'
+        return f'{place} fits both {fitting[0]} and {fitting[1]}; name its branch, as in {{"{fitting[0]}": ...}}'
     if errors and place.form != "schema's default":
         return errors[0]
     meant = [branch for branch in union.parts if branch.kind != "null"]
@@ -281,7 +320,7 @@ def _explain_refusal(union: AvroType, value: Any, place: _Place, fitting: Sequen
     except SchemaMismatch as error:
         return str(error)
     names = " or ".join(branch.name_or_kind for branch in union.parts)
-    return str(mismatch_error(place.name, f"of type {names}", value))
+    return str(mismatch_error(place, f"of type {names}", value))
 
 
 def name_branch_if_needed(union: AvroType, index: int, value: Any) -> Any:
@@ -293,7 +332,7 @@ def name_branch_if_needed(union: AvroType, index: int, value: Any) -> Any:
         with suppress(SchemaMismatch):
             # A reader sees only the digits, so it takes the decimal 5 for an integer.
             data = _encode_union(union, parse_exact_json(format_json(value)), _Place("default form", {}))
-            if data.startswith(encode_varint(index)):
+            if data.startswith(VARINTS[index]):
                 return value
     return {union.parts[index].name_or_kind: value}
 
@@ -301,27 +340,37 @@ def name_branch_if_needed(union: AvroType, index: int, value: Any) -> Any:
 # --- scalars -----------------------------------------------------------------------------------
 
 
-def _encode_scalar(avro_type: AvroType, value: Any, place: _Place) -> bytes:
-    kind = avro_type.kind
-    if kind in _BITS:
-        return _encode_integer(avro_type, value, place)
-    if kind == "string" and isinstance(value, str):
-        if avro_type.properties.get("logicalType") == "uuid":
-            _check_uuid(value, place)
-        return _encode_string(value, place.name)
-    if kind == "null" and value is None:
-        return b""
-    if kind == "boolean" and isinstance(value, bool):
-        return bytes([value])
-    if kind in ("float", "double") and (is_number(value) or value in NOT_FINITE):
-        if Decimal(value).is_finite():
-            value = convert_to_float(kind, value, place.name)
-        return pack("<f" if kind == "float" else "<d", float(value))
-    if kind == "enum":
-        if value not in avro_type.symbols:
-            raise mismatch_error(place.name, f"one of {', '.join(avro_type.symbols)}", value)
-        return encode_varint(avro_type.symbols.index(value))
-    raise mismatch_error(place.name, f"of type {kind}", value, _advise_on_quotes(kind, value))
+def _encode_null(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if value is not None:
+        raise _wrong_type_error(avro_type, value, place)
+    return b""
+
+
+def _encode_boolean(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if not isinstance(value, bool):
+        raise _wrong_type_error(avro_type, value, place)
+    return b"\1" if value else b"\0"
+
+
+def _encode_string(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if not isinstance(value, str):
+        raise _wrong_type_error(avro_type, value, place)
+    if avro_type.properties.get("logicalType") == "uuid":
+        _check_uuid(value, place)
+    return _encode_text(value, place)
+
+
+def _encode_float(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if not (is_number(value) or value in NOT_FINITE):
+        raise _wrong_type_error(avro_type, value, place)
+    number = convert_to_float(avro_type.kind, value, place) if Decimal(value).is_finite() else float(value)
+    return pack("<f" if avro_type.kind == "float" else "<d", number)
+
+
+def _encode_enum(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    if value not in avro_type.symbols:
+        raise mismatch_error(place, f"one of {', '.join(avro_type.symbols)}", value)
+    return VARINTS[avro_type.symbols.index(value)]
 
 
 def _advise_on_quotes(kind: str, value: Any) -> str:
@@ -341,7 +390,7 @@ def _encode_integer(avro_type: AvroType, value: Any, place: _Place) -> bytes:
     if type(value) is int and -limit <= value < limit:
         if time_type is not None and value // time_type.units_per_day not in time_type.days:
             _refuse_time(logical_type, time_type, value, place)
-        return encode_varint(value)
+        return VARINTS[value]
     if takes_dates:
         fix = 'write a date such as "2030-12-31", or the days since 1970-01-01 without quotes'
     elif time_type is not None:
@@ -350,7 +399,7 @@ def _encode_integer(avro_type: AvroType, value: Any, place: _Place) -> bytes:
         fix = f"write a whole number from {-limit} to {limit - 1}, without a point or an exponent"
     else:
         fix = _advise_on_quotes(kind, value)
-    raise mismatch_error(place.name, f"of type {kind}", value, fix)
+    raise mismatch_error(place, f"of type {kind}", value, fix)
 
 
 def _refuse_time(logical_type: str, time_type: _TimeType, value: int, place: _Place) -> None:
@@ -361,23 +410,23 @@ def _refuse_time(logical_type: str, time_type: _TimeType, value: int, place: _Pl
     fix = f"write the {time_type.meaning}"
     if time_type.days is not _CALENDAR_DAYS:
         if place.form != "schema's default":
-            raise mismatch_error(place.name, f"a {logical_type} from 0 to {time_type.units_per_day - 1}", value, fix)
+            raise mismatch_error(place, f"a {logical_type} from 0 to {time_type.units_per_day - 1}", value, fix)
     elif place.form == "default form":
-        raise mismatch_error(place.name, f"a {logical_type} in the years 1 to 9999", value, fix)
+        raise mismatch_error(place, f"a {logical_type} in the years 1 to 9999", value, fix)
 
 
 def _check_uuid(text: str, place: _Place) -> None:
     try:
         UUID(text)
     except ValueError:
-        raise mismatch_error(place.name, 'a uuid such as "123e4567-e89b-12d3-a456-426614174000"', text) from None
+        raise mismatch_error(place, 'a uuid such as "123e4567-e89b-12d3-a456-426614174000"', text) from None
 
 
-def _encode_string(text: str, name: str) -> bytes:
+def _encode_text(text: str, place: _Place, role: str = "") -> bytes:
     try:
         return _prefix_with_length(text.encode())
     except UnicodeEncodeError:
-        raise mismatch_error(name, "valid Unicode", text, "complete or remove its surrogate pair") from None
+        raise mismatch_error(f"{role}{place}", "valid Unicode", text, "complete or remove its surrogate pair") from None
 
 
 # --- bytes and decimals ------------------------------------------------------------------------
@@ -422,23 +471,27 @@ def _encode_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
     is_decimal = _is_decimal(avro_type)
     if is_decimal and place.form == "default form":
         if not is_number(value):
-            raise text_for_decimal_error(place.name, value)
+            raise text_for_decimal_error(place, value)
         return _encode_decimal(avro_type, Decimal(value), place)
     is_fixed = avro_type.kind == "fixed"
     if not isinstance(value, str) or (is_fixed and len(value) != avro_type.size) or max(value, default="") > "\xff":
         size_text = f"{avro_type.size} " if is_fixed else ""
         fix = "for a number, leave out --native-json" if is_decimal and is_number(value) else ""
-        raise mismatch_error(place.name, f"a text of {size_text}characters up to \\u00ff", value, fix)
+        raise mismatch_error(place, f"a text of {size_text}characters up to \\u00ff", value, fix)
     raw = value.encode("latin-1")
     if is_decimal and place.form == "native form" and not _are_bytes_of_decimal(avro_type, raw):
         precision = avro_type.properties.get("precision")
         expected = f"a decimal of at most {precision} digits" if precision else "a big-decimal"
-        raise mismatch_error(place.name, f"the bytes of {expected}", value)
+        raise mismatch_error(place, f"the bytes of {expected}", value)
     is_duration = avro_type.properties.get("logicalType") == "duration" and avro_type.size == 12
     if is_duration and place.form == "default form" and _ISO_DURATION.fullmatch(value):
         fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"
-        raise mismatch_error(place.name, "the 12 bytes of a duration", value, fix)
+        raise mismatch_error(place, "the 12 bytes of a duration", value, fix)
     return raw
+
+
+def _encode_sized_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    return _prefix_with_length(_encode_bytes(avro_type, value, place))
 
 
 def _are_bytes_of_decimal(avro_type: AvroType, raw: bytes) -> bool:
@@ -454,8 +507,8 @@ def _are_bytes_of_decimal(avro_type: AvroType, raw: bytes) -> bool:
 def _encode_decimal(avro_type: AvroType, number: Decimal, place: _Place) -> bytes:
     scale = _decimal_scale(avro_type)
     if scale is None:  # a big-decimal has its own scale
-        unscaled, scale = split_decimal(number, place.name)
-        return _prefix_with_length(unscaled) + encode_varint(scale)
+        unscaled, scale = split_decimal(number, place)
+        return _prefix_with_length(unscaled) + VARINTS[scale]
     precision = avro_type.properties["precision"]
     if number.is_finite() and abs(number.adjusted()) <= EXPONENT_MAX:
         units = Fraction(number) * 10**scale
@@ -463,5 +516,24 @@ def _encode_decimal(avro_type: AvroType, number: Decimal, place: _Place) -> byte
             try:
                 return encode_signed(int(units), avro_type.size if avro_type.kind == "fixed" else None)
             except OverflowError:
-                raise mismatch_error(place.name, f"a number that fits into {avro_type.size} bytes", number) from None
-    raise mismatch_error(place.name, f"a number of at most {precision} digits, {scale} of them after the point", number)
+                raise mismatch_error(place, f"a number that fits into {avro_type.size} bytes", number) from None
+    raise mismatch_error(place, f"a number of at most {precision} digits, {scale} of them after the point", number)
+
+
+_ENCODERS: dict[str, Callable[[AvroType, Any, _Place], bytes]] = {
+    "null": _encode_null,
+    "boolean": _encode_boolean,
+    "int": _encode_integer,
+    "long": _encode_integer,
+    "float": _encode_float,
+    "double": _encode_float,
+    "string": _encode_string,
+    "enum": _encode_enum,
+    "bytes": _encode_sized_bytes,
+    "fixed": _encode_bytes,
+    "array": _encode_array,
+    "map": _encode_map,
+    "record": _encode_record,
+    "error": _encode_record,
+    "union": _encode_union,
+}

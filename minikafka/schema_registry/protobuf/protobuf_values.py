@@ -13,6 +13,7 @@ import re
 from base64 import b64decode, urlsafe_b64encode
 from contextlib import suppress
 from decimal import Decimal
+from functools import lru_cache
 from typing import Any
 
 from minikafka.schema_registry.record_values import (
@@ -28,6 +29,7 @@ from minikafka.schema_registry.record_values import (
     text_for_decimal_error,
 )
 
+_INDEXED_MESSAGES_MAX = 256
 _ANY = "google.protobuf.Any"
 _DECIMAL = "confluent.type.Decimal"
 _WRAPPERS = frozenset(
@@ -127,9 +129,15 @@ _TEXT_FORMS = {
 """The messages that are written as a text."""
 
 
+@lru_cache(_INDEXED_MESSAGES_MAX)
+def _index_fields(descriptor: Any) -> dict[str, Any]:
+    """Return the fields of a message by both spellings of their names."""
+    return {**descriptor.fields_by_name, **{field.json_name: field for field in descriptor.fields}}
+
+
 def _prepare_fields(descriptor: Any, value: dict[str, Any], path: str, is_native: bool) -> dict[str, Any]:
     prepared = dict(value)
-    fields = {**descriptor.fields_by_name, **{field.json_name: field for field in descriptor.fields}}
+    fields = _index_fields(descriptor)
     for key, item in value.items():
         field: Any = fields.get(key) or _find_extension(descriptor, key)
         if item is not None and field is not None:
