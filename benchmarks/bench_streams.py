@@ -156,8 +156,16 @@ class Streams:
         """Return the processor time of a command. The cluster does not count, because it has not exited."""
         before = resource.getrusage(resource.RUSAGE_CHILDREN)
         with (self._folder / "input").open("rb") as stdin, (self._folder / "output").open("wb") as stdout:
-            files = {"stdin": stdin, "stdout": stdout, "stderr": subprocess.PIPE}
-            outcome = subprocess.run(command, cwd=self._folder, env=self._environment, text=True, check=False, **files)
+            outcome = subprocess.run(
+                command,
+                stdin=stdin,
+                stdout=stdout,
+                stderr=subprocess.PIPE,
+                cwd=self._folder,
+                env=self._environment,
+                text=True,
+                check=False,
+            )
         if outcome.returncode:
             raise BenchmarkError(f"{command} failed: {outcome.stderr}")
         after = resource.getrusage(resource.RUSAGE_CHILDREN)

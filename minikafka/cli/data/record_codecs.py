@@ -122,7 +122,7 @@ class RemoteDecoder:
         Raises:
             ConnectionError: the registry does not answer.
         """
-        decoded = []
+        decoded: list[DecodedParts] = []
         for offset, _, key, value, headers in records:
             parts = {}
             for part, data in (("key", key), ("value", value)):
