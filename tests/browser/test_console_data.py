@@ -126,7 +126,7 @@ def test_one_avro_record_among_100_000_is_found_and_a_group_is_reset_to_it(
     assert page.input_value("#reset-group") == "billing"
     shot("reset")
     page.click("#reset [type=submit]")
-    page.wait_for_selector("text=The offsets of billing in orders were reset")
+    page.wait_for_selector("#notices >> text=The offsets of billing in orders were reset")
     consumer = Consumer({"bootstrap.servers": up.bootstrap, "group.id": "billing"})
     consumer.subscribe(["orders"])
     try:
