@@ -13,9 +13,9 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import pairwise
-from typing import Annotated, Any, NamedTuple
+from typing import Any, NamedTuple
 
-import typer
+import click
 from confluent_kafka import KafkaError, Message, Producer
 from playwright.sync_api import sync_playwright
 
@@ -124,12 +124,12 @@ def describe(first: Sample, last: Sample) -> list[str]:
     return [f"{rate:,.0f}", f"{alone:.1f}", f"{watched:.1f}", f"{watched / alone - 1:+.1%}", *memory]
 
 
-def main(
-    minutes: Annotated[float, typer.Option(min=0.1, help="duration, after a minute of preparation")] = 10,
-    view: Annotated[str, typer.Option(help="the view that is shown, as in its URL")] = "cluster",
-    partitions: Annotated[int, typer.Option(min=1, max=1_000, help="partitions, of three replicas each")] = 1_000,
-    rate: Annotated[int, typer.Option(min=10, help="records per second")] = 4_000,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--minutes", type=click.FloatRange(0.1), default=10, help="duration, after a minute of preparation")
+@click.option("--view", default="cluster", help="the view that is shown, as in its URL")
+@click.option("--partitions", type=click.IntRange(1, 1_000), default=1_000, help="partitions, of three replicas each")
+@click.option("--rate", type=click.IntRange(10), default=4_000, help="records per second")
+def main(minutes: float, view: str, partitions: int, rate: int) -> None:
     """Compare a cluster without a console and one with it."""
     with cluster(partitions) as alone, cluster(partitions) as watched:
         both = (alone, watched)
@@ -147,4 +147,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

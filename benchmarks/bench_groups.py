@@ -13,9 +13,9 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from typing import Annotated, Any
+from typing import Any
 
-import typer
+import click
 from confluent_kafka import Consumer, Producer
 
 from benchmarks.report import publish, table_of
@@ -124,11 +124,11 @@ def measure(running: Running, rounds: int, protocol: str) -> dict[str, list[floa
     return found
 
 
-def main(
-    rounds: Annotated[int, typer.Option(min=1)] = 20,
-    systems: str = "minikafka",
-    protocols: Annotated[str, typer.Option(help="Values of group.protocol.")] = "classic,consumer",
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--rounds", type=click.IntRange(1), default=20)
+@click.option("--systems", default="minikafka")
+@click.option("--protocols", default="classic,consumer", help="Values of group.protocol.")
+def main(rounds: int, systems: str, protocols: str) -> None:
     """Print the median, the least and the most of each measure."""
     table = table_of("", *MEASURES)
     samples = {}
@@ -145,4 +145,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

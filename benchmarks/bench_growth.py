@@ -22,9 +22,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from dataclasses import asdict, dataclass, replace
 from functools import cache, partial
-from typing import Annotated, Any, TypeAlias
+from typing import Any, TypeAlias
 
-import typer
+import click
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
@@ -396,10 +396,10 @@ def shown(costs: list[tuple[Cost, Cost]], figure: str, digits: int) -> str:
     return f"{usual:,.{digits}f} / {large:,.{digits}f} (× {ratio})"
 
 
-def main(
-    only: Annotated[str, typer.Option(help="Names of rows, comma separated.")] = ",".join(ROWS),
-    rounds: Annotated[int, typer.Option(min=1)] = 1,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--only", default=",".join(ROWS), help="Names of rows, comma separated.")
+@click.option("--rounds", type=click.IntRange(1), default=1)
+def main(only: str, rounds: int) -> None:
     """Measure both sizes of each row; print a table and write JSON."""
     table = table_of(
         "usual / ten times", "processor time, s", "idle, ms a second", "memory, MiB", "crash and restart, s"
@@ -425,4 +425,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

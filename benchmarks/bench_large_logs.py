@@ -18,9 +18,9 @@ import tempfile
 import time
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Any
 
-import typer
+import click
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
@@ -168,11 +168,11 @@ def _read(servers: str, count: int) -> float:
     return time.monotonic() - began
 
 
-def main(
-    megabytes: Annotated[int, typer.Option(help="Size of all records.")] = 2_000,
-    memory: Annotated[int, typer.Option(help="log.memory.max.bytes")] = 100_000_000,
-    restarts: Annotated[int, typer.Option(min=1, help="Kills and starts.")] = 3,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--megabytes", default=2_000, help="Size of all records.")
+@click.option("--memory", default=100_000_000, help="log.memory.max.bytes")
+@click.option("--restarts", type=click.IntRange(1), default=3, help="Kills and starts.")
+def main(megabytes: int, memory: int, restarts: int) -> None:
     """Write, read, kill, restart, wait for the verification, and read again."""
     count = megabytes * 1_000_000 // RECORD_BYTES
     table = table_of(f"{megabytes:,} MB of records", "seconds", "largest resident memory, MiB")
@@ -201,4 +201,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

@@ -16,9 +16,8 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Annotated
 
-import typer
+import click
 
 from benchmarks.report import publish, table_of
 
@@ -100,10 +99,10 @@ def suite_seconds(folder: Path, tests: int, *, leaks: bool) -> float:
     return time.perf_counter() - started
 
 
-def main(
-    tests: Annotated[int, typer.Option(min=5, help="tests in each suite")] = 200,
-    rounds: Annotated[int, typer.Option(min=1, help="alternating runs of both suites")] = 1,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--tests", type=click.IntRange(5), default=200, help="tests in each suite")
+@click.option("--rounds", type=click.IntRange(1), default=1, help="alternating runs of both suites")
+def main(tests: int, rounds: int) -> None:
     """Measure a suite with and without leftover clients."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
@@ -116,4 +115,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

@@ -17,12 +17,12 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from typing import Annotated, Any
+from typing import Any
 
 import aiokafka
+import click
 import confluent_kafka
 import kafka
-import typer
 
 from benchmarks.mock_server import POINTER, library_path, load, start_mock
 from benchmarks.report import publish, table_of
@@ -129,10 +129,10 @@ def median_ms(server: Server, body: Callable[[str, bool], None], tuned: bool, ro
     return f"{1000 * statistics.median(seconds):,.0f}"
 
 
-def main(
-    rounds: Annotated[int, typer.Option(min=1, help="measurements of each cell")] = 7,
-    mock: Annotated[bool, typer.Option(help="also measure librdkafka's mock")] = True,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--rounds", type=click.IntRange(1), default=7, help="measurements of each cell")
+@click.option("--mock/--no-mock", default=True, help="also measure librdkafka's mock")
+def main(rounds: int, mock: bool) -> None:
     """Measure an ordinary test with each Python client."""
     logging.disable(logging.CRITICAL)
     systems: dict[str, Callable[[bool], AbstractContextManager[str]]]
@@ -153,4 +153,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

@@ -21,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-import typer
+import click
 from confluent_kafka import Producer
 
 from minikafka.schema_registry.schema_limits import SCHEMA_BYTES_MAX
@@ -105,6 +105,7 @@ def _measure(producer: Producer, process_id: int, work: Callable[[], None]) -> s
     return f"{took_s:8.1f} {len(waits):8} {clock_s * 1e3:12.0f} {processor_s * 1e3:14.0f}"
 
 
+@click.command()
 def main() -> None:
     """Print the longest wait of a producer for each shape of schema."""
     options = ["--port", "0", "--http-port", "off", "--schema-registry", "--topic", "pauses"]
@@ -129,4 +130,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

@@ -13,9 +13,8 @@ import statistics
 import time
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Annotated
 
-import typer
+import click
 from aiokafka import AIOKafkaConsumer, TopicPartition
 from rich.table import Table
 
@@ -28,10 +27,10 @@ __all__ = ["main"]
 PARTITIONS = 3
 
 
-def main(
-    records: Annotated[int, typer.Option(min=1, help="records in the snapshot")] = 10_000,
-    rounds: Annotated[int, typer.Option(min=1, help="measurements of each row")] = 50,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--records", type=click.IntRange(1), default=10_000, help="records in the snapshot")
+@click.option("--rounds", type=click.IntRange(1), default=50, help="measurements of each row")
+def main(records: int, rounds: int) -> None:
     """Measure `restore`, and a new cluster for comparison."""
     table = table_of(f"{records:,} records", "clock, ms", "processor time, ms")
     asyncio.run(_measure(table, records, rounds))
@@ -97,4 +96,4 @@ async def _median(work: Callable[[], Awaitable[None]], rounds: int) -> tuple[str
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

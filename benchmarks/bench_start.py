@@ -25,9 +25,9 @@ from dataclasses import replace
 from functools import partial
 from importlib.metadata import version
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Any
 
-import typer
+import click
 from rich.console import Console
 from rich.progress import track
 
@@ -188,16 +188,24 @@ def stored_starts(sizes: Sequence[int], count: int, json: Path | None) -> None:
     publish("stored-start", [table], {"start_ms": samples}, json)
 
 
+@click.command(context_settings={"show_default": True})
+@click.option("--processes", "process_count", type=click.IntRange(1), default=10)
+@click.option("--clusters", "cluster_count", type=click.IntRange(1), default=50)
+@click.option("--systems", default="minikafka", help="Names, comma separated.")
+@click.option("--json", type=click.Path(path_type=Path), help="Where the result goes.")
+@click.option("--child", default=0, hidden=True)
+@click.option(
+    "--stored", type=click.IntRange(1), multiple=True, help="Measure only a start from files with so many partitions."
+)
+@click.option("--folder", default="", hidden=True)
 def main(
-    process_count: Annotated[int, typer.Option("--processes", min=1)] = 10,
-    cluster_count: Annotated[int, typer.Option("--clusters", min=1)] = 50,
-    systems: Annotated[str, typer.Option(help="Names, comma separated.")] = "minikafka",
-    json: Annotated[Path | None, typer.Option(help="Where the result goes.")] = None,
-    child: Annotated[int, typer.Option(hidden=True)] = 0,
-    stored: Annotated[
-        list[int] | None, typer.Option(min=1, help="Measure only a start from files with so many partitions.")
-    ] = None,
-    folder: Annotated[str, typer.Option(hidden=True)] = "",
+    process_count: int,
+    cluster_count: int,
+    systems: str,
+    json: Path | None,
+    child: int,
+    stored: tuple[int, ...],
+    folder: str,
 ) -> None:
     """Measure start-up and empty memory; prints a table, writes JSON."""
     if folder:
@@ -227,4 +235,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

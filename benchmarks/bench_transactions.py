@@ -11,9 +11,8 @@ import json as json_module
 import subprocess
 import sys
 from pathlib import Path
-from typing import Annotated
 
-import typer
+import click
 from rich.table import Table
 
 from benchmarks.report import publish
@@ -62,10 +61,10 @@ def cell(handed: Handed | str) -> str:
     return " / ".join(", ".join(handed[isolation]) or "none" for isolation in ISOLATIONS)
 
 
-def main(
-    systems: str = "minikafka,mock,tansu",
-    json: Annotated[Path | None, typer.Option(help="Where the result goes.")] = None,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--systems", default="minikafka,mock,tansu")
+@click.option("--json", type=click.Path(path_type=Path), help="Where the result goes.")
+def main(systems: str, json: Path | None) -> None:
     """Ask each system; exit status 1 where minikafka hands over anything else than it should."""
     table = Table("", *CLIENTS)
     found: dict[str, dict[str, Handed | str]] = {}
@@ -75,8 +74,8 @@ def main(
     publish("transactions", [table], {"handed": found}, json)
     right = dict(zip(ISOLATIONS, RIGHT, strict=True))
     wrong = any(handed != right for handed in found.get("minikafka", {}).values())
-    raise typer.Exit(1 if wrong else 0)
+    raise SystemExit(1 if wrong else 0)
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

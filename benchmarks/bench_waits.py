@@ -13,9 +13,8 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from typing import Annotated
 
-import typer
+import click
 from confluent_kafka import Consumer, Producer
 
 from benchmarks.report import publish, table_of
@@ -133,11 +132,11 @@ def measure(scenario: Scenario, rounds: int) -> Iterator[tuple[str, float, float
     yield from compare(catch_up, waits, 3 * rounds)
 
 
-def main(
-    records: Annotated[int, typer.Option(min=20_000, help="records in all topics")] = 100_000,
-    topics: Annotated[int, typer.Option(min=1, max=200, help="number of topics")] = 1,
-    rounds: Annotated[int, typer.Option(min=1, help="measurements of each row")] = 1,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option("--records", type=click.IntRange(20_000), default=100_000, help="records in all topics")
+@click.option("--topics", type=click.IntRange(1, 200), default=1, help="number of topics")
+@click.option("--rounds", type=click.IntRange(1), default=1, help="measurements of each row")
+def main(records: int, topics: int, rounds: int) -> None:
     """Measure each wait."""
     subject = f"records: {records:,}; topics: {topics}"
     table = table_of(subject, "work alone, ms", "with the wait, ms", "added")
@@ -149,4 +148,4 @@ def main(
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

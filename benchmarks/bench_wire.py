@@ -14,9 +14,9 @@ import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Any
 
-import typer
+import click
 from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeElapsedColumn
 from rich.table import Table
 
@@ -106,19 +106,19 @@ def figures_table(samples: Mapping[str, Mapping[str, list[float]]], systems: lis
     return table
 
 
-def main(
-    systems: Annotated[
-        str, typer.Option(help="Names, comma separated; also kafka1 and kafka3.")
-    ] = "minikafka,minikafka1,mock,tansu",
-    rounds: Annotated[int, typer.Option(min=1, help="Rounds; medians want three.")] = 3,
-    quick: Annotated[bool, typer.Option(help="Small workloads.")] = False,
-    json: Annotated[Path | None, typer.Option(help="Where the result goes.")] = None,
-) -> None:
+@click.command(context_settings={"show_default": True})
+@click.option(
+    "--systems", default="minikafka,minikafka1,mock,tansu", help="Names, comma separated; also kafka1 and kafka3."
+)
+@click.option("--rounds", type=click.IntRange(1), default=3, help="Rounds; medians want three.")
+@click.option("--quick", is_flag=True, help="Small workloads.")
+@click.option("--json", type=click.Path(path_type=Path), help="Where the result goes.")
+def main(systems: str, rounds: int, quick: bool, json: Path | None) -> None:
     """Measure the systems side by side; exit with 1 if a step failed."""
     console = new_console()
     present = chosen(systems)
     if not present:
-        raise typer.Exit(1)
+        raise SystemExit(1)
     if os.getloadavg()[0] > IDLE_LOAD:
         console.print("[yellow]others are using this machine:[/] the ratios will scatter")
     columns = (TextColumn("{task.description:50}"), BarColumn(), MofNCompleteColumn())
@@ -128,9 +128,9 @@ def main(
     content = {"failures": run.failures, "samples": run.samples, "raw": run.raw}
     publish("wire", [figures_table(run.samples, present)], content, json)
     for failure in run.failures:
-        typer.echo(f"failed: {failure}", err=True)
-    raise typer.Exit(1 if run.failures else 0)
+        click.echo(f"failed: {failure}", err=True)
+    raise SystemExit(1 if run.failures else 0)
 
 
 if __name__ == "__main__":
-    typer.run(main)
+    main()

@@ -23,7 +23,7 @@ from functools import cache
 from pathlib import Path
 from typing import IO, Any
 
-import typer
+import click
 
 from benchmarks.mock_server import library_path
 from benchmarks.processes import cpu_seconds, process_tree, resident_mib, settle
@@ -283,9 +283,9 @@ def chosen(names: str) -> list[System]:
     wanted = [name.strip().lower() for name in names.split(",")]
     for name in wanted:
         if name not in ALL:
-            raise typer.BadParameter(f"no system {name!r}; choose from {', '.join(ALL)}")
+            raise click.BadParameter(f"no system {name!r}; choose from {', '.join(ALL)}")
     reasons = {name: ALL[name].absent() for name in wanted}
     for name, reason in reasons.items():
         if reason is not None:
-            typer.echo(f"absent: {name} ({reason})", err=True)
+            click.echo(f"absent: {name} ({reason})", err=True)
     return [ALL[name] for name, reason in reasons.items() if reason is None]

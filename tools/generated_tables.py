@@ -7,10 +7,11 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from inspect import isclass
 from typing import Any
 
+import click
 from msgspec import structs
 
 from minikafka import faults
-from minikafka.cli.typer_runner import build_commands
+from minikafka.cli.command_line import root
 from minikafka.cluster.exposed_methods import cli_command_for_method
 from minikafka.cluster.views.fault_events import FaultInjected
 from minikafka.core.base import event_reasons, events
@@ -146,11 +147,17 @@ def _metrics() -> str:
 
 def _options(command: str) -> str:
     rows = []
-    for option in build_commands(command).commands[command].params:
-        if option.param_type_name == "option" and not option.hidden:
+    declared = root.get_command(click.Context(root), command)
+    assert declared is not None
+    for option in declared.params:
+        if isinstance(option, click.Option) and not option.hidden:
             value = "" if option.is_flag else f" {option.metavar or 'N'}"
-            text = _CODE_IN_HELP.sub(lambda match: f"`{match[0].strip('`')}`", option.help)
-            default = f" Default: {option.default}." if option.default and "Default" not in text else ""
+            text = _CODE_IN_HELP.sub(lambda match: f"`{match[0].strip('`')}`", option.help or "")
+            default = (
+                f" Default: {option.default}."
+                if type(option.default) in (str, int, float) and "Default" not in text
+                else ""
+            )
             rows.append((", ".join(f"`{flag}{value}`" for flag in option.opts), text + default))
     return _table(("option", "meaning"), rows)
 

@@ -22,8 +22,8 @@ HOME = ROOT / "build" / "versions"
 UV = (sys.executable, "-m", "uv", "--quiet")
 INCREMENTAL_COLLECTOR = "3.14.4"
 """The last Python with the incremental garbage collector, which later releases of 3.14 have withdrawn."""
-WITH_LOWEST = ("click>=8.1.7,<8.2", "googleapis-common-protos>=1.66")
-"""Indirect dependencies whose newest releases do not work with the lowest typer and protobuf."""
+WITH_LOWEST = ("googleapis-common-protos>=1.66",)
+"""Indirect dependencies whose newest releases do not work with the lowest protobuf."""
 
 
 def combinations(project: Mapping[str, Any]) -> dict[str, tuple[str, str]]:

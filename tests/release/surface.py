@@ -89,11 +89,9 @@ def command_surface(manual: str) -> Found:
 
     What `--help` hides counts only if the manual shows it.
     """
-    import typer.main
+    from tests.support.commands import find_command, subcommands
 
-    from minikafka.cli.command_line import app
-
-    pending: list[tuple[str, Any]] = [("minikafka", typer.main.get_command(app))]
+    pending: list[tuple[str, Any]] = [("minikafka", find_command())]
     while pending:
         label, command = pending.pop()
         found = []
@@ -106,7 +104,7 @@ def command_surface(manual: str) -> Found:
                 names = [f"<{sum('<' in name for name in found) + 1}>"]
             found += [name if each.required else f"{name}=" for name in names]
         yield f"{label} takes", found
-        for name, each in getattr(command, "commands", {}).items():
+        for name, each in subcommands(command).items():
             if not each.hidden or shows(manual, f"{label} {name}"):
                 pending.append((f"{label} {name}", each))
 

@@ -7,7 +7,6 @@ import inspect
 import pytest
 
 from minikafka import AsyncCluster, Cluster, Finding, sim
-from minikafka.cli.command_line import app
 from tests.release.breaks import assert_intended
 from tests.release.releases import LATEST
 from tests.release.surface import (
@@ -18,6 +17,7 @@ from tests.release.surface import (
     removals,
     surface_text,
 )
+from tests.support.commands import find_command
 
 
 @pytest.fixture(scope="module")
@@ -38,8 +38,8 @@ def without_parameter(monkeypatch: pytest.MonkeyPatch, function: object, name: s
 def test_removal_of_a_documented_option_argument_or_member_is_a_difference(
     present: Surface, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    (top,) = (each.callback for each in app.registered_commands if (each.name or each.callback.__name__) == "top")
-    without_parameter(monkeypatch, top, "once")
+    top = find_command("top")
+    monkeypatch.setattr(top, "params", [each for each in top.params if each.name != "once"])
     without_parameter(monkeypatch, Cluster.produce, "headers")
     monkeypatch.delattr(sim.Simulation, "calm")
     assert set(removals(present, current_surface())) == {

@@ -3,134 +3,102 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Annotated, Any
+from typing import Any
 
-import typer
-import typer.main
+import click
 
-from minikafka.cli.arguments.number_limits import limit_numbers
-from minikafka.cli.arguments.typer_commands import CONTEXT_SETTINGS
-from minikafka.cli.experiments.check_flags import Engine, Scheduler
+from minikafka.cli.arguments.declaring import CONTEXT_SETTINGS, Group, option
+from minikafka.cli.arguments.numbers import SEED, Number, Timeout
+from minikafka.cli.commands.shared import engine_option, scheduler_option
 from minikafka.cli.experiments.engines import resolve_dask_scheduler
 from minikafka.cli.terminal.failures import UsageFailed, run_and_report_failures
 from tests.trials.commands import ONE, PROGRAM, SWEEP, simulate_seed, simulate_seed_range
 
-app = typer.Typer(
-    help="Test minikafka itself, in simulations with random faults.",
-    add_completion=False,
-    pretty_exceptions_enable=False,
-    context_settings=CONTEXT_SETTINGS,
-)
+root = Group(help="Test minikafka itself, in simulations with random faults.", context_settings=CONTEXT_SETTINGS)
 
 _SEEDS_MAX = 2**63 - 1
-_UsageError: Any = typer.BadParameter.__base__  # typer does not export it
 
-TimelineLines = Annotated[
-    int,
-    typer.Option(
-        metavar="LINES",
-        min=0,
-        help="If a correctness check fails, print this many of the last requests, responses and faults.",
-    ),
-]
-InProcess = Annotated[
-    bool,
-    typer.Option(
-        "--in-process", help="Run in this process, so that you can use a debugger. The run may not be repeatable."
-    ),
-]
-Seconds = Annotated[float, typer.Option(min=0.1, help="Length of a run, in simulated seconds.")]
-Profile = Annotated[
-    str,
-    typer.Option(
-        metavar="NAME",
-        help="Kind of simulation. 'default' has random faults, 'calm' none and 'storm' "
-        "many; 'swarm' varies the cluster's size and settings. 'groups', 'streams', "
-        "'transactions', 'security' and 'admin' exercise that feature. 'disks' "
-        "damages stored data, 'files' reads records from disk, 'upkeep' runs "
-        "retention and compaction, 'late' delays metadata and transaction "
-        "markers, 'races' lets clients lose Kafka's races, 'fixture' has the short timeouts of the "
-        "pytest fixture, and 'kafka' turns off the brokers' shortcuts.",
-    ),
-]
-Mutate = Annotated[
-    str | None,
-    typer.Option(
-        metavar="NAME",
-        help="Enable a deliberate bug in the brokers, to test that the simulation detects "
-        "it. docs/maintainers/mutations.md shows how to list the names.",
-    ),
-]
+_seconds_option = option(
+    "--seconds", type=Number(float, 0.1), default=60.0, help="Length of a run, in simulated seconds."
+)
+_profile_option = option(
+    "--profile",
+    default="default",
+    metavar="NAME",
+    help="Kind of simulation. 'default' has random faults, 'calm' none and 'storm' many; 'swarm' varies the "
+    "cluster's size and settings. 'groups', 'streams', 'transactions', 'security' and 'admin' exercise that "
+    "feature. 'disks' damages stored data, 'files' reads records from disk, 'upkeep' runs retention and "
+    "compaction, 'late' delays metadata and transaction markers, 'races' lets clients lose Kafka's races, "
+    "'fixture' has the short timeouts of the pytest fixture, and 'kafka' turns off the brokers' shortcuts.",
+)
+_mutate_option = option(
+    "--mutate",
+    metavar="NAME",
+    help="Enable a deliberate bug in the brokers, to test that the simulation detects it. "
+    "docs/maintainers/mutations.md shows how to list the names.",
+)
 
 
-@app.command("one")
-def run_one_trial(
-    seed: Annotated[int, typer.Option(help="Random seed. The same seed repeats the same run.")],
-    seconds: Seconds = 60.0,
-    profile: Profile = "default",
-    mutate: Mutate = None,
-    as_json: Annotated[bool, typer.Option("--json", help="Print the report as JSON.")] = False,
-    in_process: InProcess = False,
-    timeline: TimelineLines = 0,
-    shrink: Annotated[
-        bool,
-        typer.Option("--shrink", help="If a correctness check fails, find a minimal set of faults that makes it fail."),
-    ] = False,
-    shrink_seconds: Annotated[
-        float,
-        typer.Option(min=0, metavar="SECONDS", help="Time limit for reducing a failed run to a minimal set of faults."),
-    ] = 60.0,
-    write: Annotated[
-        str | None,
-        typer.Option(
-            metavar="FILE",
-            help="If the run fails, write a pytest file that reproduces it with a minimal set of faults.",
-        ),
-    ] = None,
-    picture: Annotated[
-        str | None, typer.Option(metavar="FILE.html", help="Write a timeline of the run as an HTML page.")
-    ] = None,
-) -> int:
+@root.command("one")
+@option("--seed", required=True, type=SEED, help="Random seed. The same seed repeats the same run.")
+@_seconds_option
+@_profile_option
+@_mutate_option
+@option("--json", "as_json", is_flag=True, help="Print the report as JSON.")
+@option(
+    "--in-process",
+    is_flag=True,
+    help="Run in this process, so that you can use a debugger. The run may not be repeatable.",
+)
+@option(
+    "--timeline",
+    "timeline_lines",
+    type=Number(int, 0),
+    default=0,
+    metavar="LINES",
+    help="If a correctness check fails, print this many of the last requests, responses and faults.",
+)
+@option("--shrink", is_flag=True, help="If a correctness check fails, find a minimal set of faults that makes it fail.")
+@option(
+    "--shrink-seconds",
+    type=Timeout(0),
+    default=60.0,
+    metavar="SECONDS",
+    help="Time limit for reducing a failed run to a minimal set of faults.",
+)
+@option(
+    "--write",
+    "write_to",
+    metavar="FILE",
+    help="If the run fails, write a pytest file that reproduces it with a minimal set of faults.",
+)
+@option("--picture", "picture_file", metavar="FILE.html", help="Write a timeline of the run as an HTML page.")
+def run_one_trial(seed: int, shrink: bool, shrink_seconds: float, **options: Any) -> int:
     """Simulate a cluster with clients and random faults.
 
     Exits with code 1 if the run violates one of Kafka's guarantees.
     """
-    shrinks = shrink or write is not None
-    if shrinks and as_json:
+    shrinks = shrink or options["write_to"] is not None
+    if shrinks and options["as_json"]:
         raise UsageFailed(ONE, "--shrink prints text: leave out --json")
-
-    return simulate_seed(
-        seed,
-        seconds=seconds,
-        profile=profile,
-        mutate=mutate,
-        as_json=as_json,
-        in_process=in_process,
-        timeline_lines=timeline,
-        shrink_s=shrink_seconds if shrinks else None,
-        write_to=write,
-        picture_file=picture,
-    )
+    return simulate_seed(seed, shrink_s=shrink_seconds if shrinks else None, **options)
 
 
-@app.command("sweep")
-def run_many_trials(
-    seeds: Annotated[
-        str,
-        typer.Option(metavar="FIRST:END", help="Run one simulation for each random seed in this range, excluding END."),
-    ],
-    jobs: Annotated[
-        int | None, typer.Option(min=1, help="Number of simulations to run in parallel. Default: one per core.")
-    ] = None,
-    seconds: Seconds = 60.0,
-    profile: Profile = "default",
-    mutate: Mutate = None,
-    stop_at_first: Annotated[
-        bool, typer.Option("--stop-at-first", help="Stop at the first simulation that fails a correctness check.")
-    ] = False,
-    engine: Engine = None,
-    scheduler: Scheduler = None,
-) -> int:
+@root.command("sweep")
+@option(
+    "--seeds",
+    required=True,
+    metavar="FIRST:END",
+    help="Run one simulation for each random seed in this range, excluding END.",
+)
+@option("--jobs", type=Number(int, 1), help="Number of simulations to run in parallel. Default: one per core.")
+@_seconds_option
+@_profile_option
+@_mutate_option
+@option("--stop-at-first", is_flag=True, help="Stop at the first simulation that fails a correctness check.")
+@engine_option
+@scheduler_option
+def run_many_trials(seeds: str, engine: str | None, scheduler: str | None, **options: Any) -> int:
     """Run many simulations with random faults, and show how to replay each failure."""
     first, colon, end = seeds.partition(":")
     if not colon or not first.isdecimal() or not end.isdecimal() or int(first) >= int(end):
@@ -138,28 +106,17 @@ def run_many_trials(
         raise UsageFailed(SWEEP, message)
     if int(end) - int(first) > _SEEDS_MAX:
         raise UsageFailed(SWEEP, f"--seeds can span at most {_SEEDS_MAX} seeds")
-
-    return simulate_seed_range(
-        int(first),
-        int(end),
-        seconds=seconds,
-        profile=profile,
-        mutate=mutate,
-        jobs=jobs,
-        stop_at_first=stop_at_first,
-        scheduler=resolve_dask_scheduler(SWEEP, engine, scheduler),
-    )
+    scheduler = resolve_dask_scheduler(SWEEP, engine, scheduler)
+    return simulate_seed_range(int(first), int(end), scheduler=scheduler, **options)
 
 
 def main(arguments: Sequence[str]) -> int:
     """Run a command, and return its exit code: 1 for a violation or a failure, and 2 for invalid usage."""
-    root = typer.main.get_command(app)
-    limit_numbers(root, PROGRAM)
 
     def run_command() -> int:
         try:
             code: int = root.main(list(arguments), prog_name=PROGRAM, standalone_mode=False)
-        except _UsageError as error:
+        except click.UsageError as error:
             raise UsageFailed(PROGRAM, error.format_message()) from error
         return code
 

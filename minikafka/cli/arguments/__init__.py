@@ -1,1 +1,1 @@
-"""Reads and explains a command line: parsers of values, their limits, and the extensions of typer."""
+"""Reads and explains a command line: parsers of values, their limits, and the layout of the help."""

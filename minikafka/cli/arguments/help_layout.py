@@ -1,7 +1,4 @@
-"""The layout of `--help`: titled panels with two columns.
-
-Typer's own tables have five columns, which leave a quarter of a terminal for the text.
-"""
+"""The layout of `--help`: titled panels with two columns, which leave most of a terminal to the text."""
 
 from __future__ import annotations
 
@@ -9,8 +6,10 @@ import inspect
 import sys
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
 from typing import Any, NamedTuple
+
+import click
+from rich.panel import Panel
 
 from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.cli.terminal.text import create_console, terminal_width
@@ -34,40 +33,35 @@ class Overview(NamedTuple):
     named: Mapping[str, Mapping[str, Sequence[str]]]
 
 
-def use_help_layout(command: Any, overview: Overview | None = None) -> None:
-    """Apply the layout to a command and its subcommands."""
-    command.format_help = partial(_format_help, command, overview)
-    for subcommand in getattr(command, "commands", {}).values():
-        use_help_layout(subcommand)
+def format_help(context: click.Context, panels: Mapping[str, str] = {}, overview: Overview | None = None) -> str:
+    """Return the help of a context's command.
 
-
-def _format_help(command: Any, overview: Overview | None, context: Any, formatter: Any) -> None:
+    Args:
+        panels: the title under which each subcommand is listed, if it is not "Commands".
+    """
+    command = context.command
     width = min(max(terminal_width(sys.stdout), _WIDTH_MIN), _WIDTH_MAX) - 1
-    parameters = [parameter for parameter in command.get_params(context) if not parameter.hidden]
-    subcommands = getattr(command, "commands", {})
-    usage = ["Usage:", context.command_path, "COMMAND [OPTIONS]" if subcommands else "[OPTIONS]"]
+    usage = ["Usage:", context.command_path, "COMMAND [OPTIONS]" if isinstance(command, click.Group) else "[OPTIONS]"]
     sections: dict[str, list[tuple[str, str]]] = {}
-    for name, subcommand in subcommands.items():
-        if not subcommand.hidden:
-            summary = _help_paragraphs(subcommand)[0]
-            sections.setdefault(_panel_title(subcommand, "Commands"), []).append((name, summary))
-    for parameter in parameters:
-        if parameter.param_type_name == "argument":
-            title = "Arguments"
-            name = parameter.metavar or parameter.name.upper()
+    if isinstance(command, click.Group):
+        for name in command.list_commands(context):
+            if (subcommand := command.get_command(context, name)) and not subcommand.hidden:
+                sections.setdefault(panels.get(name, "Commands"), []).append((name, _help_paragraphs(subcommand)[0]))
+    for parameter in command.get_params(context):
+        if not isinstance(parameter, click.Option):
+            name = _value_name(parameter)
             usage.append(name if parameter.required or name.startswith("[") else f"[{name}]")
-        else:
-            title = _panel_title(parameter, "Options")
-            name = _option_name(parameter)
-        sections.setdefault(title, []).append((name, _describe_parameter(parameter)))
+            sections.setdefault("Arguments", []).append((name, _describe_parameter(parameter)))
+        elif not parameter.hidden:
+            title = getattr(parameter, "panel", "Options")  # --help and --version are click's own
+            sections.setdefault(title, []).append((_option_name(parameter), _describe_parameter(parameter)))
     blocks = [" ".join(usage)]
     for paragraph in _help_paragraphs(command):
         is_example = paragraph.startswith(" ")
         blocks.append(paragraph if is_example else "\n".join(_wrap(paragraph, width)))
     if overview is not None and is_stdout_terminal():
-        formatter.write("\n".join([blocks[0], "", *blocks[1:], "", _render_overview(sections, overview, width)]))
-    else:
-        formatter.write("\n\n".join([*blocks, _render_panels(sections, width)]))
+        return "\n".join([blocks[0], "", *blocks[1:], "", _render_overview(sections, overview, width)])
+    return "\n\n".join([*blocks, _render_panels(sections, width)])
 
 
 def _render_overview(sections: Mapping[str, Sequence[tuple[str, str]]], overview: Overview, width: int) -> str:
@@ -84,9 +78,7 @@ def _render_overview(sections: Mapping[str, Sequence[tuple[str, str]]], overview
 
 
 def _render_panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> str:
-    """Return the sections in typer's frames, which scripts that read the help rely on."""
-    from rich.panel import Panel
-
+    """Return the sections in frames, which scripts that read the help rely on."""
     console = create_console(width=width, color_system=None, markup=False, emoji=False)
     with console.capture() as capture:
         for title, rows in sections.items():
@@ -95,20 +87,19 @@ def _render_panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int
     return capture.get()
 
 
-def _help_paragraphs(command: Any) -> list[str]:
+def _help_paragraphs(command: click.Command) -> list[str]:
     return inspect.cleandoc(command.help or "").split("\n\n")
 
 
-def _panel_title(entry: Any, default: str) -> str:
-    title = getattr(entry, "rich_help_panel", None)
-    return title if isinstance(title, str) else default
+def _value_name(parameter: click.Parameter) -> str:
+    return parameter.metavar or str(parameter.name).upper()
 
 
-def _option_name(option: Any) -> str:
+def _option_name(option: click.Option) -> str:
     spellings = sorted([*option.opts, *option.secondary_opts], key=lambda name: not name.startswith("--"))
     if option.is_flag:
         return ", ".join(spellings)
-    return f"{', '.join(spellings)} {option.metavar or option.name.upper()}"
+    return f"{', '.join(spellings)} {_value_name(option)}"
 
 
 def _describe_parameter(parameter: Any) -> str:

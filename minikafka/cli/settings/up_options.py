@@ -1,17 +1,13 @@
-"""Options of `minikafka up` and `minikafka broker`, and a fast parser for them.
+"""Options of `minikafka up` and `minikafka broker`.
 
-`UP_OPTIONS` is the one definition from which typer, the project file and the fast parser take the
-type and the limits of each option.
-
-Typer needs more time to read options than a broker needs to start. So this parser reads a valid
-command line; help, abbreviations and mistakes go to typer, which reports them.
+`UP_OPTIONS` is the one definition from which the command line and the project file take the type
+and the limits of each option.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from itertools import pairwise
-from typing import Any, NamedTuple
+from collections.abc import Mapping
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -176,59 +172,3 @@ def _define_options(
 UP_OPTIONS = _define_options(UpOptions, UP_HELP)
 RUN_OPTIONS = _define_options(UpOptions, RUN_HELP)
 BROKER_OPTIONS = _define_options(BrokerArguments, BROKER_HELP)
-_HIDDEN_UP_OPTIONS = _define_options(UpOptions, {"": {"in_container": Help("")}})
-
-
-def add_default_container_name(arguments: Sequence[str]) -> list[str]:
-    """Give a bare `--containers` its value, because typer has no options with an optional one.
-
-    >>> add_default_container_name(["up", "--containers", "-d"])
-    ['up', '--containers=host.docker.internal', '-d']
-    """
-    return [
-        f"{word}={DOCKER_HOST_NAME}" if word.lower() == "--containers" and following.startswith("-") else word
-        for word, following in pairwise([*arguments, "--"])
-    ]
-
-
-def fast_parse_up_options(arguments: Sequence[str]) -> dict[str, Any] | None:
-    """Return the options after `minikafka up` by field, or None if typer must read them."""
-    return fast_parse_options(UP_OPTIONS | _HIDDEN_UP_OPTIONS, arguments)
-
-
-def fast_parse_options(definitions: Mapping[str, OptionDefinition], arguments: Sequence[str]) -> dict[str, Any] | None:
-    """Return the given options by field, or None if typer must read them.
-
-    Args:
-        arguments: the command line after the name of the command.
-    """
-    fields = {flag: name for name, definition in definitions.items() for flag in definition.flags}
-    values: dict[str, Any] = {}
-    rest = iter(arguments)
-    for argument in rest:
-        flag, equals, value = argument.partition("=")
-        if flag not in fields:
-            return None
-        name = fields[flag]
-        definition = definitions[name]
-        if definition.kind is bool and not equals:
-            values[name] = True
-            continue
-        if not equals:
-            value = next(rest, "")
-        if not value or value.startswith("-"):
-            return None
-        if definition.kind is int and _is_small_valid_number(value, definition):
-            values[name] = int(value)
-        elif definition.kind is str:
-            values[name] = value
-        elif definition.kind is tuple:
-            values[name] = (*values.get(name, ()), value)
-        else:
-            return None
-    return values
-
-
-def _is_small_valid_number(text: str, definition: OptionDefinition) -> bool:
-    is_small_number = text.isascii() and text.isdecimal() and len(text) < 10
-    return is_small_number and definition.describe_exceeded_limit(int(text)) is None

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import os
 import re
 import signal
@@ -11,40 +10,34 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, get_type_hints
 
 import pytest
-import typer.main
 
 from minikafka.cli import main
-from minikafka.cli.command_line import app
+from minikafka.cli.arguments.numbers import Number
+from tests.support.commands import walk_commands
 
 MINIKAFKA = (sys.executable, "-m", "minikafka")
 
 
-def numeric_options(command: Any, *words: str) -> Iterator[tuple[str, set[str]]]:
+def numeric_options() -> Iterator[tuple[str, set[str]]]:
     """Yield a command line with `{}` for each number, and the names of the command's options."""
-    if hasattr(command, "commands"):
-        for name, subcommand in command.commands.items():
-            yield from numeric_options(subcommand, *words, name)
-        return
-    types = get_type_hints(inspect.unwrap(command.callback))
-    for number in command.params:
-        if not re.search(r"\b(int|float)\b", str(types[number.name])):
-            continue
-        line = list(words)
-        for index, parameter in enumerate(command.params):
-            is_option = parameter.param_type_name == "option"
-            precedes = not is_option and number.param_type_name != "option" and index < command.params.index(number)
-            if parameter is number or parameter.required or precedes:
-                value = "{}" if parameter is number else "1"
-                line.append(f"{parameter.opts[0]}={value}" if is_option else value)
-        yield " ".join(line), set(types)
+    for words, command in walk_commands():
+        assert all(isinstance(each.type, Number) or each.type.name in ("text", "boolean") for each in command.params)
+        for number in (each for each in command.params if isinstance(each.type, Number)):
+            line = list(words)
+            for index, parameter in enumerate(command.params):
+                is_option = parameter.param_type_name == "option"
+                precedes = not is_option and number.param_type_name != "option" and index < command.params.index(number)
+                if parameter is number or parameter.required or precedes:
+                    value = "{}" if parameter is number else "1"
+                    line.append(f"{parameter.opts[0]}={value}" if is_option else value)
+            yield " ".join(line), {name for parameter in command.params for name in parameter.opts}
 
 
 @pytest.mark.long
 def test_every_option_refuses_numbers_out_of_range(capsys: pytest.CaptureFixture[str]) -> None:
-    lines = [line for line, _ in numeric_options(typer.main.get_command(app))]
+    lines = [line for line, _ in numeric_options()]
     assert len(lines) > 100
     for line in lines:
         values = ["nan", "-inf"]
@@ -80,8 +73,8 @@ def test_client_commands_survive_the_largest_accepted_numbers(monkeypatch: pytes
                 monkeypatch.setenv(name, cluster.stdout.readline().strip().partition("=")[2])
             lines = [
                 line
-                for line, names in numeric_options(typer.main.get_command(app))
-                if names & {"http", "command_config"} and "--timeout" not in line and not line.startswith("bench")
+                for line, names in numeric_options()
+                if names & {"--http", "--command-config"} and "--timeout" not in line and not line.startswith("bench")
             ]
             waits = ("status", "topics list", "produce 1", "consume 1", "top")
             # Faults come last, because they may leave the cluster unusable.

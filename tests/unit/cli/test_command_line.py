@@ -10,7 +10,7 @@ import pytest
 from minikafka import __version__
 from minikafka.cli import main
 from minikafka.cli.command_line import COMMANDS_BY_JOB
-from minikafka.cli.typer_runner import build_commands
+from tests.support.commands import find_command, subcommands, walk_commands
 
 BROKER = ("broker", "--node-id", "1", "--voters")
 FAILOVER = ("bench", "failover")
@@ -21,7 +21,10 @@ FAILOVER = ("bench", "failover")
     ("arguments", "said"),
     [
         (["nonsense"], "minikafka: No such command 'nonsense'; see minikafka --help"),
-        (["up", "--brokers", "0"], "minikafka up: "),
+        (["stauts"], "minikafka: No such command 'stauts'. Did you mean 'status', "),
+        (["topics", "lst"], "minikafka topics: No such command 'lst'. Did you mean 'list'? See minikafka topics"),
+        (["logs", "--folow"], "minikafka logs: No such option: --folow. Did you mean --follow? See minikafka logs"),
+        (["up", "--brokers", "0"], "minikafka up: Invalid value for '--brokers': it must be at least 1, not 0; see"),
         (["up", "--brokers", "10001", "--port", "65535"], "minikafka up: Invalid value"),
         (["up", "--controllers", "10001", "--port", "65535"], "minikafka up: Invalid value"),
         (["matrix", "--seeds", str(2**62)], "minikafka matrix: "),
@@ -152,10 +155,10 @@ def test_help_on_a_terminal_fits_48_lines_and_names_every_command(
     monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
     assert main(["--help"]) == 0
     screen = capsys.readouterr().out
-    commands = {name for name, command in build_commands().commands.items() if not command.hidden}
+    names = {name for name, command in subcommands(find_command()).items() if not command.hidden}
     assert len(screen.splitlines()) <= 48
     assert max(map(len, screen.splitlines())) < 80
-    assert commands <= set(re.findall(r"[\w-]+", screen))
+    assert names <= set(re.findall(r"[\w-]+", screen))
 
 
 def test_help_groups_commands_by_purpose(capsys: pytest.CaptureFixture[str]) -> None:
@@ -172,20 +175,9 @@ def test_every_help_fits_80_columns_and_lists_its_options(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    pending = [([], build_commands())]
-    while pending:
-        words, command = pending.pop()
-        pending += [([*words, name], sub) for name, sub in getattr(command, "commands", {}).items()]
+    for words, command in walk_commands():
         assert main([*words, "--help"]) == 0
         text = capsys.readouterr().out
         assert max(map(len, text.splitlines())) <= 80, words
-        names = [name for option in command.params if not option.hidden for name in option.opts]
+        names = [name for option in command.params if not getattr(option, "hidden", False) for name in option.opts]
         assert all(name in text for name in names if name.startswith("-")), words
-
-
-@pytest.mark.parametrize("words", [["topics", "list"], ["wait", "in-sync"], ["start"]])
-def test_command_builds_no_other_command(words: list[str]) -> None:
-    command = build_commands(*words)
-    for word in words:
-        assert list(command.commands) == [word]
-        command = command.commands[word]

@@ -245,7 +245,7 @@ def test_trial_help_lists_every_simulation_profile(capsys: pytest.CaptureFixture
         (["sweep", "--seeds", f"0:{10**30}"], " sweep: --seeds can span"),
         (["sweep", "--seeds", "0:1", "--scheduler", "localhost"], " sweep: --scheduler must look like HOST:PORT"),
         (["one", "--seed", "0", "--write", "/no such directory/test_a.py"], " one: --write must be a file in an exis"),
-        (["one", "--seed", "0", "--seconds", "1e99"], " one: --seconds is too large"),
+        (["one", "--seed", "0", "--seconds", "1e99"], ": Invalid value for '--seconds': it must be at most"),
         (["one"], ": Missing option '--seed'"),
     ],
 )

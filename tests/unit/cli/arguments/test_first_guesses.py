@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.cli import main
 from minikafka.cli.arguments.first_guesses import _HINTS
-from minikafka.cli.typer_runner import build_commands
+from tests.support.commands import find_command
 
 
 @pytest.mark.parametrize(
@@ -24,6 +24,8 @@ from minikafka.cli.typer_runner import build_commands
         ("consume orders --group=billing", "joins no group"),
         ("consume orders -o beginning -c 3", "--from-beginning, --from OFFSET or --tail N; use --max-messages N"),
         ("produce orders -K :", "`--key-separator :`"),
+        ("produce orders -H a=b", "use --header NAME=VALUE"),
+        ("consume orders -F kcat.conf", "--command-config FILE"),
         ("-L -b h:1", "`minikafka status`"),
         ("crash orders-0", "give the id of a broker"),
         ("stop", "`minikafka down` stops the cluster"),
@@ -35,10 +37,7 @@ def test_first_guess_fails_with_our_spelling(line: str, hint: str, capsys: pytes
 
 
 def options_of(path: str) -> set[str]:
-    command = build_commands()
-    for word in path.split():
-        command = command.commands[word]
-    return {option for parameter in command.params for option in parameter.opts}
+    return {option for parameter in find_command(*path.split()).params for option in parameter.opts}
 
 
 @pytest.mark.parametrize("path", _HINTS)

@@ -11,9 +11,9 @@ import pytest
 
 from minikafka.bench.matrix.all_tables import find_cell_by_row_and_column
 from minikafka.bench.matrix.results import results_from_json
+from minikafka.cli.command_line import run_command_line
 from minikafka.cli.experiments import matrix_command
 from minikafka.cli.terminal.failures import UsageFailed
-from minikafka.cli.typer_runner import run_command_line
 from minikafka.sim.runner.job import Job, Report
 
 

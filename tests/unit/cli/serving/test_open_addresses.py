@@ -5,15 +5,16 @@ from __future__ import annotations
 import pytest
 
 from minikafka.cli.detached.start_preview import warn_about_addresses_to_open
-from minikafka.cli.settings.up_options import UpOptions, fast_parse_up_options
+from minikafka.cli.settings.up_options import UpOptions
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
+from tests.support.commands import find_command
 
 ALL = "on all interfaces (0.0.0.0), at"
 OPEN = "no password protects it"
 
 
 def notes_for(line: str, capsys: pytest.CaptureFixture[str]) -> list[str]:
-    warn_about_addresses_to_open(UpOptions(**fast_parse_up_options(line.split())))
+    warn_about_addresses_to_open(UpOptions(**find_command("up").make_context("up", line.split()).params))
     lines = capsys.readouterr().err.splitlines()
     return [line.removeprefix("minikafka up: other machines can reach the ") for line in lines]
 

@@ -86,11 +86,10 @@ def test_file_gives_the_same_options_as_the_command_line(
     assert f"using {project / 'minikafka.toml'}" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("for_typer", ["", "--seed -1"])
-def test_command_line_overrides_values_and_adds_to_lists(for_typer: str, project: Path, start: Start) -> None:
+def test_command_line_overrides_values_and_adds_to_lists(project: Path, start: Start) -> None:
     (project / "minikafka.toml").write_text(FILE, "utf-8")
     inputs = "--input orders=@../seed/orders.jsonl --input bills=@bills.txt"
-    options, _ = start(f"--transport memory --topic orders:2 --topic dead --data here {inputs} {for_typer}")
+    options, _ = start(f"--transport memory --topic orders:2 --topic dead --data here {inputs}")
     assert (options.transport, options.brokers, options.topics) == ("memory", 2, ("bills", "orders:2", "dead"))
     assert options.data == str(project / "src" / "here")
     files = [Path(text.partition("@")[2]).resolve() for text in options.input]

@@ -1,4 +1,4 @@
-"""The fast parser of `minikafka up` agrees with typer, and both agree with the project file."""
+"""The command line and the project file give the options of `minikafka up` and `broker` the same values."""
 
 from __future__ import annotations
 
@@ -8,57 +8,47 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.cli import command_line, typer_runner
-from minikafka.cli.serving import up as up_module
+from minikafka.cli import start
+from minikafka.cli.command_line import run_command_line
+from minikafka.cli.serving import broker_command
 from minikafka.cli.settings.project_file import read_declared_options
-from minikafka.cli.settings.up_options import UP_OPTIONS, OptionDefinition, UpOptions, fast_parse_up_options
+from minikafka.cli.settings.up_options import UP_OPTIONS, BrokerArguments, OptionDefinition, UpOptions
 from minikafka.cli.terminal.failures import UsageFailed
 
-LINES = [
-    [],
-    ["--brokers", "5", "--host", "0.0.0.0", "--port", "0"],
-    ["--port=19092", "--http-port=off", "--seed=7"],
-    ["--http-port", "8080", "--seed", "0"],
-    ["--http-host", "::1", "--http-port=0"],
-    ["--host=0.0.0.0", "--advertised-host", "kafka.test"],
-    ["--http-allowed-host", "kafka", "--http-allowed-host=proxy.test"],
-    ["--topic", "a:1:1", "--topic=b", "--config", "x=y=z", "--config=a=1"],
-    ["--brokers", "1", "--brokers", "2"],
-    ["--from-env", "--in-container", "--http-without-token", "--defaults", "kafka"],
-    ["--input", "a=@b", "--input=c={n}", "--schema-registry-port", "0"],
-]
 
-
-@pytest.mark.parametrize("arguments", LINES, ids=" ".join)
-def test_fast_argument_parser_yields_the_same_up_command_options_as_typer(
-    arguments: list[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    seen: list[UpOptions] = []
-    monkeypatch.setattr(up_module, "run_cluster_until_signal", lambda options, _: seen.append(options) or 0)
-    typer_runner.run_command_line(["up", *arguments])
-    assert UpOptions(**fast_parse_up_options(arguments)) == seen[0]
+@pytest.fixture
+def started(monkeypatch: pytest.MonkeyPatch) -> list[tuple[UpOptions, set[str]]]:
+    """Return the options of each `up`, with the names of those that were typed."""
+    seen: list[tuple[UpOptions, set[str]]] = []
+    monkeypatch.setattr(start, "start_cluster", lambda options, typed: seen.append((options, set(typed))) or 0)
+    return seen
 
 
 @pytest.mark.parametrize(
-    "arguments",
+    ("line", "typed"),
     [
-        ["--help"],
-        ["-h"],
-        ["--brokers"],
-        ["--brokers", "0"],
-        ["--brokers", "three"],
-        ["--port", "65536"],
-        ["--port", "-1"],
-        ["--schema-registry-port", "65536"],
-        ["--brokers", "--port"],
-        ["--no-such", "1"],
-        ["stray"],
-        ["--topic="],
+        ("", {}),
+        ("--port=19092 --http-port off --seed -7", {"port": 19092, "http_port": "off", "seed": -7}),
+        ("--topic a:1:1 --topic=b --config x=y=z", {"topics": ("a:1:1", "b"), "config": ("x=y=z",)}),
+        ("--brokers 1 --brokers 2", {"brokers": 2}),
+        ("--transport memory --in-container", {"transport": "memory", "in_container": True}),
+        ("--containers", {"containers": "host.docker.internal"}),
+        ("--containers -d", {"containers": "host.docker.internal", "detach": True}),
+        ("--containers kafka.test -d", {"containers": "kafka.test", "detach": True}),
     ],
-    ids=" ".join,
 )
-def test_fast_parser_leaves_help_and_errors_to_typer(arguments: list[str]) -> None:
-    assert fast_parse_up_options(arguments) is None
+def test_up_gets_the_typed_options_and_the_defaults_of_the_others(
+    line: str, typed: dict[str, object], started: list[tuple[UpOptions, set[str]]]
+) -> None:
+    assert run_command_line(["up", *line.split()]) == 0
+    assert started == [(UpOptions(**typed), set(typed))]
+
+
+def test_broker_gets_the_typed_options_and_the_defaults_of_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen: list[BrokerArguments] = []
+    monkeypatch.setattr(broker_command, "run_broker", lambda options: seen.append(options) or 0)
+    run_command_line(["broker", "--node-id=0", "--voters", "1@h:1", "--import", "x", "--import", "y", "--from-env"])
+    assert seen == [BrokerArguments(node_id=0, voters="1@h:1", import_from=("x", "y"), from_env=True)]
 
 
 def values_to_try(definition: OptionDefinition) -> Iterator[tuple[object, bool]]:
@@ -78,11 +68,9 @@ def values_to_try(definition: OptionDefinition) -> Iterator[tuple[object, bool]]
 
 @pytest.mark.wide
 @pytest.mark.parametrize("name", [name for name in UP_OPTIONS if name != "no_project_file"])
-def test_all_three_parsers_apply_the_type_and_the_limits_of_an_option(
-    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+def test_command_line_and_project_file_apply_the_type_and_the_limits_of_an_option(
+    name: str, tmp_path: Path, started: list[tuple[UpOptions, set[str]]]
 ) -> None:
-    seen: list[UpOptions] = []
-    monkeypatch.setattr(command_line, "start_cluster", lambda options, _: seen.append(options) or 0)
     flag = UP_OPTIONS[name].flags[0]
     file = tmp_path / "minikafka.toml"
     for value, is_valid in values_to_try(UP_OPTIONS[name]):
@@ -90,12 +78,11 @@ def test_all_three_parsers_apply_the_type_and_the_limits_of_an_option(
         arguments = [flag if item is True else f"{flag}={item}" for item in items]
         file.write_text(f"[up]\n{flag.removeprefix('--')} = {json.dumps(value)}")
         if is_valid:
-            typer_runner.run_command_line(["up", *arguments])
-            assert seen.pop() == UpOptions(**{name: value})
-            assert fast_parse_up_options(arguments) == read_declared_options(file) == {name: value}
+            run_command_line(["up", *arguments])
+            assert started.pop() == (UpOptions(**{name: value}), {name})
+            assert read_declared_options(file) == {name: value}
         else:
-            assert fast_parse_up_options(arguments) is None
             with pytest.raises(UsageFailed, match=flag):
-                typer_runner.run_command_line(["up", *arguments])
+                run_command_line(["up", *arguments])
             with pytest.raises(ValueError, match=f"{flag.removeprefix('--')} must be"):
                 read_declared_options(file)

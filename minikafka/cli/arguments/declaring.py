@@ -1,0 +1,99 @@
+"""click's commands and parameters, with our help and with the same errors in every release of click."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import click
+
+if TYPE_CHECKING:
+    from click.shell_completion import CompletionItem
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+CONTEXT_SETTINGS: dict[str, Any] = {
+    "help_option_names": ["-h", "--help"],
+    # Only single letters keep their case, because kcat's -H and -F are not our -h and -f.
+    "token_normalize_func": lambda name: name.lower() if len(name) > 1 else name,
+}
+
+
+class _CompletesFiles(click.Parameter):
+    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
+        """Let the shell offer file names for any text, which it would do without our completion."""
+        from click.shell_completion import CompletionItem
+
+        return [CompletionItem(incomplete, type="file")] if self.type is click.STRING else []
+
+
+class Option(_CompletesFiles, click.Option):
+    """An option, which the help lists under the title `panel`."""
+
+    def __init__(self, *args: Any, panel: str = "Options", **attributes: Any) -> None:
+        super().__init__(*args, **attributes)
+        self.panel = panel
+
+
+class Argument(_CompletesFiles, click.Argument):
+    """An argument with a help text, which click has only from release 8.5."""
+
+    def __init__(self, *args: Any, help: str, **attributes: Any) -> None:
+        super().__init__(*args, **attributes)
+        self.help = help
+
+
+def option(*names: str, **attributes: Any) -> Callable[[F], F]:
+    """Return a decorator that adds an `Option` to a command."""
+    return click.option(*names, cls=Option, **attributes)
+
+
+def argument(name: str, **attributes: Any) -> Callable[[F], F]:
+    """Return a decorator that adds an `Argument` to a command."""
+    # Early releases of click 8.1 forget `cls` if a decorator of theirs is used again.
+    return lambda command: click.argument(name, cls=Argument, **attributes)(command)  # noqa: PLW0108
+
+
+class Command(click.Command):
+    """A command whose function returns the exit code."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the arguments, and make sure that an error names this command."""
+        try:
+            return super().parse_args(ctx, args)
+        except click.UsageError as error:
+            error.ctx = ctx
+            raise
+
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the help in panels."""
+        from minikafka.cli.arguments.help_layout import format_help
+
+        formatter.write(format_help(ctx))
+
+
+class Group(Command, click.Group):
+    """A group of commands, which lists them in the order of their declaration."""
+
+    command_class = Command
+    group_class = type
+
+    def __init__(self, *args: Any, **attributes: Any) -> None:
+        super().__init__(*args, **attributes)
+        self.no_args_is_help = False  # a missing command is an error of one line, like any other
+
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        """Return the names of the commands."""
+        return list(self.commands)
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """Return the command that the first argument names, or fail and suggest similar names."""
+        name = args[0].lower()
+        if not ctx.resilient_parsing and self.get_command(ctx, name) is None:
+            from difflib import get_close_matches
+
+            similar = ", ".join(map(repr, get_close_matches(name, self.list_commands(ctx))))
+            ctx.fail(f"No such command {args[0]!r}." + (similar and f" Did you mean {similar}?"))
+        return super().resolve_command(ctx, [name, *args[1:]])

@@ -1,0 +1,146 @@
+"""The commands for a running `minikafka up` that are not derived from a fault or a wait."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+
+from minikafka.cli.arguments.declaring import Group, argument, option
+from minikafka.cli.arguments.numbers import Number
+from minikafka.cli.commands.shared import HTTP_SECONDS, http_option, http_options, timeout_option
+
+commands = Group()
+
+
+@commands.command("status")
+@http_options
+def show_cluster_status(url: str | None, timeout_s: float) -> int:
+    """Show the cluster's brokers, partitions and groups."""
+    from minikafka.cli.control import running_cluster
+
+    return running_cluster.print_cluster_status(url, timeout_s)
+
+
+@commands.command("lost")
+@argument("topic", required=False, metavar="[TOPIC]", help="The default is all topics.")
+@option("--group", "-g", metavar="NAME", help="List the records that this group has missed instead.")
+@option(
+    "--format",
+    "-f",
+    "form",
+    default="text",
+    metavar="text|json",
+    help="'json' prints the records as `produce` reads them, and exits with 0 if it has them all.",
+)
+@http_option
+@option(
+    "--bootstrap-servers",
+    "--bootstrap-server",
+    "-b",
+    "servers",
+    metavar="HOST:PORT,...",
+    help="Find the cluster by its brokers.",
+)
+@timeout_option(HTTP_SECONDS)
+def show_lost_records(**options: Any) -> int:
+    """Show which acknowledged records are lost, and why.
+
+    The exit code is 1 if there are any.
+    """
+    from minikafka.cli.control.lost_command import print_losses
+
+    return print_losses(**options)
+
+
+@commands.command("top")
+@option(
+    "--interval",
+    "interval_s",
+    type=Number(float, 0.1),
+    default=1.0,
+    metavar="INTERVAL",
+    help="Seconds between refreshes.",
+)
+@option("--once", is_flag=True, help="Print the status once and exit.")
+@option("--internal", is_flag=True, help="Include Kafka's internal topics.")
+@http_options
+def show_live_dashboard(**options: Any) -> int:
+    """Watch the cluster's status until you press Ctrl-C."""
+    from minikafka.cli.control.top import run_dashboard
+
+    return run_dashboard(**options)
+
+
+@commands.command("start")
+@argument("broker", type=Number(int, 0), help="Id of the broker.")
+@http_options
+def start_broker(broker: int, url: str | None, timeout_s: float) -> int:
+    """Make sure that a broker runs, whether it is down, paused or already up."""
+    from minikafka.cli.control import running_cluster
+
+    return running_cluster.start_broker(broker, url, timeout_s)
+
+
+@commands.group("faults", invoke_without_command=True)
+@click.pass_context
+def faults(context: click.Context) -> int:
+    """Add, list and clear faults in client requests.
+
+    Without a command, this lists the active request faults.
+    """
+    if context.invoked_subcommand is not None:
+        return 0
+    # `context.invoke` would not read MINIKAFKA_HTTP.
+    with list_faults.make_context("list", [], parent=context) as list_context:
+        return int(list_faults.invoke(list_context))
+
+
+@faults.command("list")
+@http_options
+def list_faults(url: str | None, timeout_s: float) -> int:
+    """List the active request faults, and how many requests each has affected."""
+    from minikafka.cli.control import running_cluster
+
+    return running_cluster.run_faults_command("list", url, timeout_s)
+
+
+@faults.command("clear")
+@http_options
+def clear_faults(url: str | None, timeout_s: float) -> int:
+    """Remove all request faults."""
+    from minikafka.cli.control import running_cluster
+
+    return running_cluster.run_faults_command("clear", url, timeout_s)
+
+
+@faults.command("add")
+@argument("api", help="The Kafka API to affect, such as Produce.")
+@option("--error", metavar="NAME", help="Respond with this error, for example NOT_LEADER_OR_FOLLOWER.")
+@option("--drop", is_flag=True, help="Close the connection instead of responding.")
+@option("--delay-ms", type=Number(int, 1), metavar="MS", help="Delay the request by MS milliseconds.")
+@option("--hold", is_flag=True, help="Delay the request until the fault is removed.")
+@option("--throttle-ms", type=Number(int, 1), metavar="MS", help="Throttle the client for MS milliseconds.")
+@option(
+    "--after",
+    is_flag=True,
+    help="Let the broker carry out the request first, and apply the fault only to its response.",
+)
+@option("--topic", help="Apply the fault only to requests for this topic.")
+@option("--partition", type=Number(int, 0), help="Apply the fault only to requests for this partition.")
+@option("--broker", type=Number(int, 0), help="Apply the fault only to requests to this broker.")
+@option("--group", help="Apply the fault only to requests for this group.")
+@option("--client-id", help="Affect only clients with this client.id.")
+@option("--times", type=Number(int, 1), help="Number of requests to affect. Default: no limit.")
+@option(
+    "--chance-percent",
+    type=Number(int, 1, 100),
+    metavar="PERCENT",
+    help="Percentage of requests to affect. Default: 100.",
+)
+@http_options
+def add_fault(url: str | None, timeout_s: float, **rule: Any) -> int:
+    """Make client requests fail, stall or lose their response."""
+    from minikafka.cli.control import running_cluster
+
+    return running_cluster.run_faults_command("add", url, timeout_s, rule)

@@ -1,0 +1,43 @@
+"""What holds for the declarations of all commands."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from importlib import import_module
+from pkgutil import iter_modules
+
+import click
+import pytest
+
+from minikafka.cli import commands
+from tests.support.commands import find_command, subcommands, walk_commands
+
+
+def test_each_option_that_takes_a_value_requires_it() -> None:
+    """click makes the value optional for some combinations of attributes, which differ between its releases."""
+    for words, command in walk_commands():
+        for option in command.params:
+            if isinstance(option, click.Option) and not option.is_flag and option.name != "containers":
+                with pytest.raises(click.UsageError, match="requires an argument"):
+                    command.make_context(" ".join(words), option.opts[:1])
+
+
+def test_each_declared_command_can_be_called() -> None:
+    modules = [import_module(f"{commands.__name__}.{each.name}") for each in iter_modules(commands.__path__)]
+    declared = [name for module in modules if hasattr(module, "commands") for name in module.commands.commands]
+    assert sorted(declared) == sorted(subcommands(find_command()))
+
+
+@pytest.mark.realtime
+@pytest.mark.parametrize(("line", "module"), [("topics list", "topics"), ("status", "control")])
+def test_command_loads_neither_other_commands_nor_brokers(line: str, module: str) -> None:
+    address = "-b 127.0.0.1:1" if module == "topics" else "--http http://127.0.0.1:1"
+    code = "import sys; from minikafka.cli import main; main(); print(*sys.modules)"
+    done = subprocess.run(
+        [sys.executable, "-c", code, *f"{line} {address}".split()], capture_output=True, text=True, check=True
+    )
+    loaded = set(done.stdout.split())
+    assert "cannot connect" in done.stderr
+    assert {name.rpartition(".")[2] for name in loaded if ".cli.commands." in name} == {module, "shared"}
+    assert not loaded & {"minikafka.broker.broker", "minikafka.cli.start", "rich", "aiohttp"}
