@@ -14,42 +14,20 @@ from typing import Any
 
 import pytest
 
+from tests.browser.chromium import running_chromium
 from tests.support.running_up import Up
 
-CHROMIUM = os.environ.get("MINIKAFKA_CHROMIUM", "/usr/bin/chromium")
-ARGUMENTS = (
-    "--headless",
-    "--no-sandbox",
-    "--disable-gpu",
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-sync",
-)
 SHOTS = os.environ.get("MINIKAFKA_SHOTS")
-# Written down by the page itself: what is shown when, and what keeps it busy.
+# The page notes each event that it shows, because later ones push it out of the list.
 DIARY = """
-window.diary = { lines: [], cells: [], long: [] };
-new PerformanceObserver((list) => {
-  for (const each of list.getEntries()) diary.long.push(each.duration);
-}).observe({ type: "longtask", buffered: true });
+window.diary = { lines: [] };
 addEventListener("DOMContentLoaded", () => {
   if (document.getElementById("timeline") === null) return;
   new MutationObserver((changes) => {
     for (const { addedNodes } of changes) for (const li of addedNodes) {
-      if (li.dataset?.time) diary.lines.push({
-        kind: li.dataset.kind, late: Date.now() - Number(li.dataset.time),
-        at: Number(li.dataset.time), text: li.textContent,
-      });
+      if (li.dataset?.time) diary.lines.push({ kind: li.dataset.kind, text: li.textContent });
     }
   }).observe(document.getElementById("timeline"), { childList: true });
-  new MutationObserver((changes) => {
-    for (const { target } of changes) if (target.dataset.role) diary.cells.push({
-      place: target.parentElement.dataset.partition, broker: Number(target.dataset.broker),
-      role: target.dataset.role, at: Date.now(),
-    });
-  }).observe(document.getElementById("rows"), { subtree: true, attributeFilter: ["data-role"] });
 });
 """
 
@@ -88,13 +66,9 @@ def load(up: Up, topic: str, partitions: int, per_second: int = 400) -> Iterator
 @pytest.fixture(scope="session")
 def chromium() -> Iterator[Any]:
     """The browser."""
-    api = pytest.importorskip("playwright.sync_api")
-    if not Path(CHROMIUM).exists():
-        pytest.fail(f"there is no browser at {CHROMIUM}; MINIKAFKA_CHROMIUM names another")
-    with api.sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=list(ARGUMENTS))
+    pytest.importorskip("playwright.sync_api")
+    with running_chromium() as browser:
         yield browser
-        browser.close()
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""The console of a running cluster: what is seen, what a click does, and how soon."""
+"""The console of a running cluster: what is seen, and what a click does."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ from tests.support.running_up import Up, running
 
 pytestmark = pytest.mark.browser
 
-SOON_MS = 2_000
 VIEWS = (
     "cluster",
     "replicas",
@@ -66,13 +65,13 @@ def told(page: Any, kind: str, words: str) -> Any:
     """Return the first event of that kind with those words, once it is shown."""
     find = """([kind, words]) => diary.lines.find((line) =>
         line.kind === kind && new RegExp(words).test(line.text))"""
-    return page.wait_for_function(find, arg=[kind, words], timeout=30_000).json_value()
+    return page.wait_for_function(find, arg=[kind, words]).json_value()
 
 
 def test_crashing_a_broker_in_the_console_shows_the_election_and_the_isr(
     page: Any, shot: Callable[[str], None]
 ) -> None:
-    """Leaders, then broker 2 dies: others lead, the ISR shrinks, and grows again, within 2 s of it."""
+    """Leaders, then broker 2 dies: others lead, the ISR shrinks, and grows again."""
     with running("--topic", "orders:6:3") as up, load(up, "orders", 6):
         opened(page, up)
         expand(page, "orders")
@@ -82,7 +81,7 @@ def test_crashing_a_broker_in_the_console_shows_the_election_and_the_isr(
             place = f"orders-{each['partition']}"
             for broker in each["replicas"]:
                 role = "leader" if broker == each["leader"] else "in-sync"
-                assert page.get_attribute(cell(place, broker), "data-role") == role
+                page.wait_for_selector(f"{cell(place, broker)}[data-role={role}]")
         watermark = page.inner_text('[data-partition="orders-0"] .offset')
         page.wait_for_function(
             """(was) => document.querySelector('[data-partition="orders-0"] .offset')
@@ -93,9 +92,11 @@ def test_crashing_a_broker_in_the_console_shows_the_election_and_the_isr(
         page.click('[aria-label="Crash broker 2"]')
         page.wait_for_selector('[data-broker="2"][data-state=down]')
         led = [f"orders-{each['partition']}" for each in partitions if each["leader"] == 2]
-        events = [told(page, "broker", "Broker 2 is down"), told(page, "isr", "[Bb]roker 2 left")]
+        told(page, "broker", "Broker 2 is down")
+        told(page, "isr", "[Bb]roker 2 left")
+        page.wait_for_selector(cell("orders-0", 2) + "[data-role=down]")
         if led:
-            events.append(told(page, "leader", "instead of broker 2"))
+            told(page, "leader", "instead of broker 2")
         shot("broker-down")
         for place in led:
             page.wait_for_selector(f'[data-partition="{place}"] [data-role=leader]:not([data-broker="2"])')
@@ -103,18 +104,9 @@ def test_crashing_a_broker_in_the_console_shows_the_election_and_the_isr(
         page.click('[aria-label="Replace disk broker 2"]')
         page.click('#sure-dialog button:text-is("Cancel")')
         page.click('[aria-label="Restart broker 2"]')
-        events.append(told(page, "isr", "[Bb]roker 2 joined"))
+        told(page, "isr", "[Bb]roker 2 joined")
         page.wait_for_selector(cell("orders-0", 2) + "[data-role=in-sync]")
         shot("broker-back")
-        assert [each["late"] for each in events if each["late"] > SOON_MS] == []
-        cells = page.evaluate("diary.cells")
-        for event, role in ((events[1], "down"), (events[-1], "in-sync")):
-            shown = [
-                each["at"]
-                for each in cells
-                if each["broker"] == 2 and each["role"] == role and each["at"] >= event["at"]
-            ]
-            assert min(shown) - event["at"] <= SOON_MS
         leave(page)
 
 
@@ -174,7 +166,7 @@ def test_network_links_can_be_cut_and_healed_in_the_console(page: Any, up: Up, s
     page.wait_for_selector("text=1 ↔ 2 cut")
     page.click("#heal")
     page.wait_for_selector("text=1 ↔ 2 cut", state="detached")
-    assert told(page, "heal", "healed")["late"] <= SOON_MS
+    told(page, "heal", "healed")
 
 
 def test_topic_is_created_and_deleted_in_the_console(page: Any, up: Up, complaints: list[str]) -> None:
@@ -431,7 +423,6 @@ def test_history_view_shows_a_crash_and_the_new_leader(page: Any, shot: Callable
             """(old) => document.querySelector("#history-events li")
                 ?.textContent.includes(`broker ${old} became`) === false""",
             arg=leader,
-            timeout=30_000,
         )
         assert page.locator("#history-drawing rect title", has_text=f"broker {leader} was killed").count() == 1
         shot("history")

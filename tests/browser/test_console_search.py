@@ -45,7 +45,7 @@ def says(page: Any, *parts: str) -> None:
         return !line.startsWith("Reading") && parts.every((part) => ` ${line}`.includes(` ${part}`));
     }"""
     try:
-        page.wait_for_function(has_all, arg=list(parts), timeout=20_000)
+        page.wait_for_function(has_all, arg=list(parts))
     except Exception as error:
         raise AssertionError(f"{parts} are not in: {page.text_content('#read-about')}") from error
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable
+import json
+import re
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import pytest
@@ -16,69 +18,57 @@ pytestmark = pytest.mark.browser
 
 PARTITIONS = 1_000
 BUSY_MS_MAX = 200
-OVERLOADED = 2
 # A thousand partitions under load keep a busy machine from heartbeats for a while.
 PATIENT = ("broker.heartbeat.interval.ms=500", "broker.session.timeout.ms=5000")
 
 
-def busy_ms(page: Any) -> float:
-    """Return what the page was busy with for longest: painting, and tasks of any kind."""
-    longest: float = page.evaluate(
-        """() => Math.max(0, ...diary.long,
-            ...performance.getEntriesByName("paint").map((each) => each.duration))"""
-    )
-    page.evaluate("diary.long.length = 0; performance.clearMeasures('paint')")
-    return longest
+@contextmanager
+def never_busy_for_long(page: Any) -> Iterator[None]:
+    """Check the processor time of the page's longest task, which other programs do not lengthen."""
+    browser = page.context.browser
+    browser.start_tracing(page=page, categories=["disabled-by-default-devtools.timeline"])
+    try:
+        yield
+    finally:
+        events = json.loads(browser.stop_tracing())["traceEvents"]
+    threads = {(each["pid"], each["tid"]) for each in events if each["args"].get("name") == "CrRendererMain"}
+    tasks = [each for each in events if each["name"] == "RunTask" and (each["pid"], each["tid"]) in threads]
+    longest_ms = max(task["tdur"] for task in tasks if "tdur" in task) / 1_000
+    print(f"the longest task took {longest_ms:.0f} ms")
+    assert longest_ms <= BUSY_MS_MAX
 
 
-def reloaded_ms(page: Any) -> float:
-    """Reload the page, and return the duration of its longest task."""
-    page.reload()
-    expand(page, "many")
-    page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')
-    return busy_ms(page)
+def wait_for_records(page: Any, partition: int) -> None:
+    watermark = page.locator(f'[data-partition="many-{partition}"] .offset')
+    watermark.filter(has_text=re.compile("[1-9]")).wait_for()
 
 
 def test_thousand_partitions_render_and_update_without_blocking(page: Any, shot: Callable[[str], None]) -> None:
     """First paint, every partition moving, a broker's end, scrolling: 200 ms each at most."""
-    busy = {}
     with running(config=PATIENT) as up:
         opened(page, up)
-        up.ask("/v1/topics", {"name": "many", "partitions": PARTITIONS})
-        expand(page, "many")
-        page.wait_for_selector('[data-partition="many-5"] [data-role=leader]', timeout=30_000)
-        busy["created"] = busy_ms(page)
-        # What else runs on the machine only ever adds to it: the least of three.
-        busy["opened"] = min(reloaded_ms(page) for _ in range(3))
+        with never_busy_for_long(page):
+            up.ask("/v1/topics", {"name": "many", "partitions": PARTITIONS})
+            expand(page, "many")
+            page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')
+        with never_busy_for_long(page):
+            page.reload()
+            expand(page, "many")
+            page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')
         assert page.locator("#rows > *").count() < 100
         with load(up, "many", PARTITIONS, per_second=2_000):
-            page.wait_for_function(
-                """() => ["0", "–"].every((none) =>
-                    document.querySelector('[data-partition="many-9"] .offset').innerText !== none)""",
-                timeout=30_000,
-            )
-            page.evaluate("scrollTo(0, document.body.scrollHeight)")
-            page.wait_for_selector(f'[data-partition="many-{PARTITIONS - 1}"]')
-            page.wait_for_function(
-                f"""() => ["0", "–"].every((none) =>
-                    document.querySelector('[data-partition="many-{PARTITIONS - 1}"] .offset')
-                        .innerText !== none)""",
-                timeout=30_000,
-            )
-            busy["moving"] = busy_ms(page)
+            with never_busy_for_long(page):
+                wait_for_records(page, 9)
+                page.evaluate("scrollTo(0, document.body.scrollHeight)")
+                wait_for_records(page, PARTITIONS - 1)
             shot("thousand")
-            page.evaluate("scrollTo(0, 0)")
-            page.click('[aria-label="Crash broker 2"]')
-            page.wait_for_selector('#timeline li[data-kind="leader"]', timeout=60_000)
-            page.wait_for_function("() => document.querySelectorAll('[data-role=down]').length > 5")
-            busy["crashed"] = busy_ms(page)
+            with never_busy_for_long(page):
+                page.evaluate("scrollTo(0, 0)")
+                page.click('[aria-label="Crash broker 2"]')
+                page.wait_for_selector('#timeline li[data-kind="leader"]')
+                page.wait_for_function("() => document.querySelectorAll('[data-role=down]').length > 5")
             shot("thousand-broker-down")
         leave(page)
-    print(busy)
-    too_long = {name: ms for name, ms in busy.items() if ms > BUSY_MS_MAX}
-    if too_long and os.getloadavg()[0] > OVERLOADED * (os.cpu_count() or 1):
-        pytest.skip(f"the machine is overloaded, and the page waits for it: {too_long}")
-    assert too_long == {}
 
 
 def test_at_least_ten_topics_fit_on_a_laptop_screen_without_scrolling(page: Any, shot: Callable[[str], None]) -> None:

@@ -1,0 +1,71 @@
+"""What the cluster must contain. It follows from the steps alone, because the API can be wrong too."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+VOTERS = (1, 2, 3)
+SEARCH = "parcel"
+"""The text that the second tab follows. Not all records contain it."""
+
+
+@dataclass
+class Topic:
+    """`records` has the values in each partition, oldest first."""
+
+    replicas: int
+    records: list[list[str]]
+    config: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def values(self) -> list[str]:
+        return [value for values in self.records for value in values]
+
+
+def first_topics() -> dict[str, Topic]:
+    """Return the topics with which `up` starts."""
+    return {"accounts": Topic(1, [[], [], []]), "orders": Topic(3, [[], []])}
+
+
+@dataclass
+class Account:
+    """The state after a step.
+
+    Attributes:
+        cuts: each direction of a link that is cut, as (from, to).
+        slow_links: the same for links with a delay.
+        is_steady: the cluster must have a controller, and all replicas on running brokers must get in sync.
+        followed: the topic in the second tab. It may have been deleted.
+        last_broker: the highest id so far. The id of a retired broker is not used again.
+        spare_brokers: those that were added after the last partition. They have no replicas, so they can be retired.
+    """
+
+    brokers: dict[int, str] = field(default_factory=lambda: dict.fromkeys(VOTERS, "up"))
+    topics: dict[str, Topic] = field(default_factory=first_topics)
+    cuts: set[tuple[str, str]] = field(default_factory=set)
+    slow_links: set[tuple[str, str]] = field(default_factory=set)
+    is_steady: bool = True
+    followed: str = "orders"
+    last_broker: int = max(VOTERS)
+    spare_brokers: list[int] = field(default_factory=list)
+
+    def brokers_in(self, *states: str) -> list[int]:
+        return [broker for broker, state in self.brokers.items() if state in states]
+
+    @property
+    def is_whole(self) -> bool:
+        return not self.cuts and not self.brokers_in("down", "paused")
+
+    @property
+    def takes_changes(self) -> bool:
+        """True if a change of a topic must succeed. It would wait for a paused broker."""
+        return self.is_steady and not self.brokers_in("paused")
+
+    def takes_records(self, name: str) -> bool:
+        """Return True if each partition of a topic must have a leader."""
+        return name in self.topics and self.takes_changes and (self.is_whole or self.topics[name].replicas > 1)
+
+    def update_steadiness(self) -> None:
+        """After worse than the failure of one broker, a partition may wait for any broker, until all are back."""
+        lacks_one = not self.cuts and len(self.brokers_in("down", "paused")) == 1
+        self.is_steady = self.is_whole or (self.is_steady and lacks_one)
