@@ -12,7 +12,7 @@ PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 p
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
 
 .PHONY: all up quick check test long lint types types-win32 types-darwin imports docs-current house-tests quick-tests
-.PHONY: release-check previous-release nightly line-coverage conformance histories kafka bench judge clients incidents coverage installed browser pictures image schemathesis windows versions fix goldens docs setup clean
+.PHONY: release-check previous-release nightly line-coverage conformance histories kafka bench judge clients incidents coverage installed browser walk chromium pictures image schemathesis windows versions fix goldens docs setup clean
 
 all: check test long
 
@@ -35,6 +35,9 @@ test: $(VENV)/.installed-test build/node/.installed
 # Tests that wait leave cores idle, so this target starts more processes than there are cores.
 long: $(VENV)/.installed-test build/node/.installed
 	$(PY) -m pytest -n 6 --tier long $(T) $(ARGS)
+
+browser: chromium $(VENV)/.installed-browser
+	$(PY) -m pytest $(or $(T),-n 3 tests/browser) -m browser $(ARGS)
 
 # The parts of quick and check
 
@@ -99,10 +102,10 @@ coverage: $(VENV)/.installed-test build/node/.installed
 		-m "client or conformance" -n 0 -o faulthandler_timeout=3600 $(ARGS)
 	$(PY) tools/gen_docs.py
 
-browser: $(VENV)/.installed-browser
-	$(PY) -m pytest $(or $(T),tests/browser) -m browser $(ARGS)
+walk: chromium $(VENV)/.installed-browser
+	$(PY) -m tests.browser.walk --jobs 3 $(ARGS)
 
-pictures: $(VENV)/.installed-browser
+pictures: chromium $(VENV)/.installed-browser
 	$(PY) tools/pictures.py
 
 # ENGINE=docker, podman or buildah chooses the engine.
@@ -175,9 +178,13 @@ build/node/.installed: tests/support/node/package.json
 		cd build/node && npm install --silent --no-audit --no-fund
 	@touch $@
 
+# The browser has no stamp, because .venv can outlive it.
+chromium:
+	@test -x "$(CHROMIUM)" || { apt-get update -qq && \
+		DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends chromium && test -x "$(CHROMIUM)"; } || \
+		{ echo "No browser at $(CHROMIUM); install Chromium, and name it with MINIKAFKA_CHROMIUM" >&2; exit 1; }
+
 $(VENV)/.installed-browser: $(VENV)/.installed-test
-	@test -x "$(CHROMIUM)" || { apt-get update -qq && apt-get install -y -qq --no-install-recommends chromium; } || \
-		{ echo "No browser at $(CHROMIUM); name one with MINIKAFKA_CHROMIUM" >&2; exit 1; }
 	@$(PIP) --editable '.[browser]'
 	@touch $@
 

@@ -1,9 +1,9 @@
 """Sorts the tests into the tiers of the gate: check, quick, test and long.
 
 `pytest --tier quick,test` runs two of them, and so does a plain `pytest`. A test's markers decide its
-tier, and most tests get their markers from their folder. Every test of the gate is in exactly one
-tier, so a new test cannot be forgotten. The two cheap tiers stay cheap, because their tests fail if
-they open a port or start a program.
+tier, and most tests get their markers from their folder. Except for the browser tests, every test
+of the gate is in exactly one tier, so a new test cannot be forgotten. The two cheap tiers stay cheap,
+because their tests fail if they open a port or start a program.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ TIER_OF_MARKER = {
     "client": "test",
     "slow": "test",
 }
-"""The first of these markers that a test has decides. None is outside the gate."""
+"""The first of these markers that a test has decides. None is outside the tiers, and has a target of its own."""
 
 MARKER_OF_PATH = {
     "examples": "realtime",
@@ -65,7 +65,7 @@ _REAL_ACTIONS = pytest.StashKey[list[str]]()
 
 
 def tier_of(markers: Iterable[str]) -> str | None:
-    """Return the tier of a test with these markers, or None if the gate does not run it."""
+    """Return the tier of a test with these markers, or None if it has a target of its own."""
     names = set(markers)
     return next((tier for name, tier in TIER_OF_MARKER.items() if name in names), "quick")
 

@@ -17,6 +17,7 @@ jobs:
         include:
           - { target: nightly, python: "3.11" }
           - { target: nightly T=tests/realtime/cluster/runtime, python: "3.15" }  # debuggers and collections differ there
+          - { target: walk, python: "3.11" }
           - { target: line-coverage, python: "3.13" }
     name: make ${{ matrix.target }}
     runs-on: ubuntu-latest

@@ -23,7 +23,7 @@ jobs:
           - { name: check, targets: check }
           - { name: test, targets: test }
           - { name: long, targets: long }
-          - { name: browser, targets: "browser T=tests/browser/test_console.py::test_topic_is_created_and_deleted_in_the_console" }
+          - { name: browser, targets: browser }
     name: ${{ matrix.name }}
     runs-on: ubuntu-latest
     timeout-minutes: 60

@@ -32,6 +32,25 @@ def test_ci_script_runs_the_test_command_of_the_readme_without_options():
     assert "run test" in (ROOT / ".ci" / "run").read_text("utf-8").splitlines()
 
 
+def test_ci_script_runs_all_browser_tests():
+    assert "run browser" in (ROOT / ".ci" / "run").read_text("utf-8").splitlines()
+
+
+@pytest.mark.parametrize("has_package", [True, False])
+@pytest.mark.skipif(not shutil.which("make"), reason="make is not installed")
+def test_make_browser_installs_a_missing_browser_or_says_how_to_name_one(has_package, tmp_path):
+    """The Python packages are installed already, and `true` stands in for pytest."""
+    browser = tmp_path / "browser"
+    install = f'cp "$0" "{browser}"' if has_package else "exit 100"
+    (tmp_path / "apt-get").write_text(f'#!/bin/sh\ncase "$*" in install*chromium) {install};; esac\n')
+    (tmp_path / "apt-get").chmod(0o755)
+    environment = {**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}", "MINIKAFKA_CHROMIUM": str(browser)}
+    command = ["make", "-f", ROOT / "Makefile", "--assume-old=.venv/.installed-browser", "browser", "PY=true"]
+    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+    assert (done.returncode == 0, browser.exists()) == (has_package, has_package)
+    assert ("MINIKAFKA_CHROMIUM" in done.stderr) != has_package
+
+
 @pytest.mark.parametrize(("old", "message"), [("3.10", "is older than Python 3.11"), ("", "No Python >= 3.11 found")])
 @pytest.mark.skipif(not shutil.which("make"), reason="make is not installed")
 def test_make_refuses_an_old_python(old: str, message: str, tmp_path: Path) -> None:
