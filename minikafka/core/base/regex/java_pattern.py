@@ -30,7 +30,7 @@ _PROPERTY = re.compile(r"([pP])(?:\{([\w =-]+)\}|([A-Z]))")
 _QUOTE_OR_ESCAPE = re.compile(r"\\Q(.*?)(?:\\E|\Z)|\\.", re.DOTALL)
 _TRANSLATED = re.compile(
     r"\\Q(?P<quoted>.*?)(?:\\E|\Z)|\\k<(?P<reference>\w+)>|\\.|\(\?<(?=[A-Za-z])"
-    r"|(?P<set_operation>\[(?:\\.|[^]\\[&]|&(?!&))*+(?:\[|&&))|\[(?:\\.|[^]\\])*+\]",
+    r"|(?P<set_operation>\[(?:\\.|[^]\\[&]|&(?!&))*(?:\[|&&))|\[(?:\\.|[^]\\])*\]",
     re.DOTALL,
 )
 _CONTROLS = {"t": "\t", "n": "\n", "r": "\r", "f": "\f", "a": "\a", "e": "\x1b"}
