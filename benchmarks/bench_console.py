@@ -30,7 +30,7 @@ TOPIC = "many"
 TICK_S = 0.1
 RETENTION_S = 10
 WARM_UP_S = 3 * RETENTION_S
-"""Until then, the page's history is still filling."""
+"""Until then, the logs or the page's history are still filling."""
 ROWS = 5
 TIMEOUT_S = 60
 
@@ -78,7 +78,7 @@ class Load:
         self._per_tick = round(rate * TICK_S)
         self._failures: list[KafkaError] = []
         # Only the flush sends, so that the batches are the same for all clusters.
-        config = {"linger.ms": 1000, "log_level": 0, "delivery.report.only.error": True}
+        config: dict[str, Any] = {"linger.ms": 1000, "log_level": 0, "delivery.report.only.error": True}
         config |= {"on_delivery": self._note_failure}
         self._producers = [Producer({"bootstrap.servers": up.bootstrap, **config}) for up in clusters]
 
@@ -125,7 +125,7 @@ def describe(first: Sample, last: Sample) -> list[str]:
 
 
 @click.command(context_settings={"show_default": True})
-@click.option("--minutes", type=click.FloatRange(0.1), default=10, help="duration, after a minute of preparation")
+@click.option("--minutes", type=click.FloatRange(0.1), default=10, help="duration, after 90 s of preparation")
 @click.option("--view", default="cluster", help="the view that is shown, as in its URL")
 @click.option("--partitions", type=click.IntRange(1, 1_000), default=1_000, help="partitions, of three replicas each")
 @click.option("--rate", type=click.IntRange(10), default=4_000, help="records per second")
@@ -134,7 +134,7 @@ def main(minutes: float, view: str, partitions: int, rate: int) -> None:
     with cluster(partitions) as alone, cluster(partitions) as watched:
         both = (alone, watched)
         load = Load(both, partitions, rate)
-        before = list(measure(both, load, [RETENTION_S, 2 * RETENTION_S]))
+        before = list(measure(both, load, [WARM_UP_S, WARM_UP_S]))
         with console(watched, view) as page:
             samples = list(measure(both, load, [WARM_UP_S, *[60 * minutes / ROWS] * ROWS], page))
     processor = ("µs per record, alone", "with console", "added")
