@@ -21,7 +21,7 @@ from playwright.sync_api import sync_playwright
 
 from benchmarks.processes import cpu_seconds, resident_mib
 from benchmarks.report import publish, table_of
-from tests.browser.conftest import ARGUMENTS, CHROMIUM
+from tests.browser.chromium import ARGUMENTS, CHROMIUM
 from tests.support.running_up import Up, running
 
 __all__ = ["main"]
