@@ -74,7 +74,7 @@ export class Records {
     if (reason !== null) return this.#begin(question, search.outdated ? PAGE : Math.max(PAGE, search.rows.length), reason);
     const endOf = (number) => this.#model.partition(question.topic, number)?.highWatermark;
     const mayLook = this.#following && this.#model.connected && !document.hidden && !this.#resting && !search.isBusy;
-    return mayLook && search.isBehind(endOf) ? this.#watch(search, search.follow()) : undefined;
+    return mayLook && search.isBehind(endOf) ? this.#watch(search, search.follow(endOf)) : undefined;
   }
 
   /** Take the question from the form: its topic, partition and text go to the URL. */

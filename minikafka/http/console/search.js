@@ -67,25 +67,32 @@ export class Search {
 
   /** Return true if `follow` may find something. endOf(partition) is its high watermark. */
   isBehind(endOf) {
-    if (!this.hasTurned || this.error !== null || this.unavailable.size > 0) return true;
-    return this.#cursor.some((range) => range.start_offset !== endOf(range.partition));
+    return !this.hasTurned || this.#rangesBehind(endOf).length > 0;
+  }
+
+  /** Return the ranges that are worth a request, each up to its current end. The server opens a reader for each one. */
+  #rangesBehind(endOf) {
+    const isBehind = ({ partition, start_offset }) =>
+      this.error !== null || this.unavailable.has(partition) || start_offset !== endOf(partition);
+    return this.#cursor.filter(isBehind).map(({ partition, start_offset }) => ({ partition, start_offset }));
   }
 
   /** Add the records that have arrived since the last call, before the rows. The first page must be the newest. */
-  follow() {
+  follow(endOf) {
     if (!this.hasTurned) {
       if (this.error !== null) return this.page(PAGE);
       this.older = this.left;
       this.#cursor = [...this.#firstEnds].map(([partition, end]) => ({ partition, start_offset: end ?? 0 }));
     }
     return this.#run(async () => {
-      const ranges = this.#cursor.map(({ partition, start_offset }) => ({ partition, start_offset })); // up to the current ends
+      const ranges = this.#rangesBehind(endOf);
+      if (ranges.length === 0) return false;
       const got = await this.#request({ order: "oldest", ranges, limit: FOLLOW_LIMIT });
       this.outdated = ranges.map((range) => this.#whyOutdated(range)).find(Boolean) ?? null;
       if (this.outdated !== null) return false;
-      const remaining = new Map(got.remaining.map((range) => [range.partition, range]));
-      this.#cursor = ranges.map(({ partition }) =>
-        remaining.get(partition) ?? { partition, start_offset: this.spans.get(partition).end_offset });
+      const finished = got.partitions.map(({ partition, end_offset }) => ({ partition, start_offset: end_offset }));
+      const latest = new Map([...this.#cursor, ...finished, ...got.remaining].map((range) => [range.partition, range]));
+      this.#cursor = [...latest.values()];
       this.rows = [...this.#accept(got).reverse(), ...this.rows].slice(0, ROWS_MAX);
       // Without a text every record is a row, so reading them all would only load the cluster.
       if (this.question.filter.text === "" && this.left > ROWS_MAX) this.outdated = "more records arrived than the list holds";
