@@ -1,4 +1,9 @@
-"""Turns the input of `minikafka produce` into records."""
+"""Turns the input of `minikafka produce` into records.
+
+Each read gives a piece, which is split into entries, parsed and checked at once. While reading ahead
+delays no live source, the checked pieces are held back, so that a damaged file writes nothing. After
+that, each piece is passed on as it arrives.
+"""
 
 from __future__ import annotations
 

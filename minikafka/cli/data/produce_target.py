@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import cache, partial
+from functools import lru_cache, partial
 
 from minikafka.cli.data.record_writer import NumberedRecord
 from minikafka.cli.data.target import ClusterClients
@@ -19,6 +19,10 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 from minikafka.harness.user_files import InvalidInput
+
+# Hashing a key costs as much as the rest of its record, and most keys recur.
+_CACHED_KEYS_MAX = 4_096
+_CACHED_KEY_BYTES_MAX = 256
 
 
 class TargetTopic:
@@ -45,7 +49,9 @@ class TargetTopic:
         self._topic = topic
         self._partition = partition
         self._partitioner = partitioner
-        self._count = 0
+        self._hash_key = write_rules.PARTITIONERS[partitioner or write_rules.DEFAULT_PARTITIONER]
+        self._hash_short_key = lru_cache(_CACHED_KEYS_MAX)(self._hash_key)
+        self._count = 0  # of partitions; 0 until the first `check`, which must come before `assign_partitions`
         self._keyless_turn = -1
         self._sample: set[tuple[bytes, int]] | None = None
 
@@ -116,14 +122,14 @@ class TargetTopic:
     def assign_partitions(self, records: Sequence[NumberedRecord]) -> None:
         """Set the partition of each checked record. Those without a key stick together (KIP-480)."""
         count = self._count
-        partition_for_key = cache(write_rules.PARTITIONERS[self._partitioner or write_rules.DEFAULT_PARTITIONER])
         self._keyless_turn += 1
         keyless = self._keyless_turn % count
         for record in records:
             if self._partition is not None:
                 record.partition = self._partition
             elif record.key is not None and (record.partition < 0 or self._partitioner is not None):
-                record.partition = partition_for_key(record.key, count)
+                hash_key = self._hash_short_key if len(record.key) <= _CACHED_KEY_BYTES_MAX else self._hash_key
+                record.partition = hash_key(record.key, count)
             else:
                 # The remainder keeps the order of records that had one partition and have no key.
                 record.partition = keyless if record.partition < 0 else record.partition % count
