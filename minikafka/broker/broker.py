@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
-from minikafka.broker.coordinators.group_runner import GroupObserver
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
 from minikafka.broker.coordinators.transaction_registry import ProducerIdManager, TransactionCoordinatorRegistry
 from minikafka.broker.event_history import EventHistory

@@ -6,13 +6,12 @@ from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX, ClusterLosses
-from minikafka.cluster.views.partition_state import Record
-from minikafka.cluster.waits.group_starts import name_some
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import format_count
+from minikafka.core.base.words import format_count, name_some
 
 if TYPE_CHECKING:
     from minikafka.cluster.losses.lost_batches import Loss, LostBatch
+    from minikafka.cluster.views.partition_state import Record
     from minikafka.core.base.ids import TopicPartition
 
 

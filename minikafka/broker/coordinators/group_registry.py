@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, cast
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
-from minikafka.broker.coordinators.group_runner import GroupObserver
+from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.requests.member_history import MemberHistory

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Container
 from functools import partial
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
+from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.requests.member_history import MemberHistory
@@ -35,26 +36,6 @@ from minikafka.core.records.transaction_markers import decode_marker
 
 if TYPE_CHECKING:
     from minikafka.core.groups.streams.streams_commands import MemberCommand
-
-
-class GroupObserver(Protocol):
-    """Follows the work of group coordinators, for checks; must not change anything."""
-
-    def on_group_command_accepted(
-        self, groups: CoordinatorRunner[GroupCoordinator], command: MemberCommand, now: Moment
-    ) -> None:
-        """A coordinator has accepted a command and is about to carry it out."""
-        ...
-
-    def on_group_state_changed(
-        self, groups: CoordinatorRunner[GroupCoordinator], decision: Decision[Any] | None, answer: Deferred[Any] | None
-    ) -> None:
-        """A coordinator has decided, and may have answered.
-
-        Both arguments are None if the change came from the log: records were committed or the
-        log was loaded.
-        """
-        ...
 
 
 class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):

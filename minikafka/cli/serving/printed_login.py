@@ -7,7 +7,6 @@ goes to a private file, to which the output refers through Kafka's FileConfigPro
 from __future__ import annotations
 
 import os
-import tempfile
 from collections.abc import Mapping
 from contextlib import ExitStack, suppress
 from pathlib import Path
@@ -75,6 +74,8 @@ class PrintedLogin:
         return (user, password) in public
 
     def _write_private_file(self, content: str) -> Path:
+        import tempfile  # it would delay each start
+
         folder = tempfile.TemporaryDirectory(prefix="minikafka-", ignore_cleanup_errors=True)
         file = Path(self._cleanup.enter_context(folder), "client.properties")
         file.touch(0o600)

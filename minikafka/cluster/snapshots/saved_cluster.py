@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import TypeAlias
+from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec import Struct
 
 from minikafka.broker.connected_clients import ConnectedClients
-from minikafka.broker.reads.read_ledger import SavedReads
 from minikafka.cluster.losses.cluster_losses import SavedLosses
 from minikafka.cluster.losses.replay_facts import SavedFacts
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
@@ -20,6 +19,9 @@ from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.faults import Fault
+
+if TYPE_CHECKING:
+    from minikafka.broker.reads.read_ledger import SavedReads
 
 Member: TypeAlias = tuple[str, str]
 """A group id and a member id."""

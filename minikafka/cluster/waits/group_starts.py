@@ -16,9 +16,7 @@ from itertools import chain
 from minikafka.cluster.waits.connection_activity import ConnectionActivity, OffsetLookup, Reading
 from minikafka.cluster.waits.summary import Cause
 from minikafka.core.base.ids import Offset, TopicPartition
-from minikafka.core.base.words import format_list
-
-_NAMED_MAX = 2
+from minikafka.core.base.words import name_some
 
 
 @dataclass
@@ -165,10 +163,3 @@ def describe_unjoined_groups(
                     f"group {group}: {connection.client_id} found its coordinator, but never joined; "
                     "a consumer joins once it has subscribed to an existing topic, and polls"
                 )
-
-
-def name_some(names: Sequence[str]) -> str:
-    """Return a list of a few names, with the number of the others."""
-    if len(names) > _NAMED_MAX + 1:
-        names = [*names[:_NAMED_MAX], f"{len(names) - _NAMED_MAX} more"]
-    return format_list(names)

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from minikafka.broker.event_text import describe_merged, join_deletions, merge_events
 from minikafka.cluster.losses.cluster_losses import ClusterLosses
 from minikafka.cluster.waits.connection_activity import ConnectionActivity
-from minikafka.cluster.waits.group_starts import GroupStart, name_some
+from minikafka.cluster.waits.group_starts import GroupStart
 from minikafka.cluster.waits.summary import Cause
 from minikafka.core.base.events import Event, OffsetsExpired, RetentionApplied, TopicAdded, TransactionalIdExpired
-from minikafka.core.base.words import format_count
+from minikafka.core.base.words import format_count, name_some
 from minikafka.core.metadata.elections import unclean_election_records
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.names import is_internal_topic

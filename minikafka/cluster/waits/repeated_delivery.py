@@ -12,9 +12,10 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.broker.requests.member_history import MemberKey
 from minikafka.cluster.waits.connection_activity import ConnectionActivity
-from minikafka.cluster.waits.group_starts import GroupStart, name_some
+from minikafka.cluster.waits.group_starts import GroupStart
 from minikafka.cluster.waits.summary import Cause
 from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.base.words import name_some
 
 _LINES_MAX = 2
 _STUCK_FETCHES = 3

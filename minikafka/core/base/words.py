@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 # All control characters but the tab, those that change the direction of text, and surrogates.
 _CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]"
 _CLASSIC_MEMBER_ID = r".*[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
+_NAMED_MAX = 2
 _WORD_CHARACTERS_MAX = 500
 _MESSAGE_CHARACTERS_MAX = 4_000
 _BASE64_UUID = r"[\w+/-]{22}"
@@ -22,6 +23,13 @@ def format_list(items: Iterable[object], conjunction: str = "and") -> str:
     """Return `a, b and c`; an empty text if there are no items."""
     *others, last = [str(item) for item in items] or [""]
     return f"{', '.join(others)} {conjunction} {last}" if others else last
+
+
+def name_some(names: Sequence[str]) -> str:
+    """Return a list of a few names, with the number of the others."""
+    if len(names) > _NAMED_MAX + 1:
+        names = [*names[:_NAMED_MAX], f"{len(names) - _NAMED_MAX} more"]
+    return format_list(names)
 
 
 def format_offsets(start: int, end: int) -> str:

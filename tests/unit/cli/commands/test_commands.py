@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 from importlib import import_module
+from pathlib import Path
 from pkgutil import iter_modules
 
 import click
@@ -41,3 +42,18 @@ def test_command_loads_neither_other_commands_nor_brokers(line: str, module: str
     assert "cannot connect" in done.stderr
     assert {name.rpartition(".")[2] for name in loaded if ".cli.commands." in name} == {module, "shared"}
     assert not loaded & {"minikafka.broker.broker", "minikafka.cli.start", "rich", "aiohttp"}
+
+
+@pytest.mark.realtime
+def test_up_is_ready_before_it_loads_the_code_for_groups(tmp_path: Path) -> None:
+    """One careless import can add a tenth to the time of a start."""
+    code = """if True:
+        import os, sys
+        from minikafka.cli import main
+        sys.stdout.write = lambda line: (print(line, *sys.modules, file=sys.stderr), os._exit(0))
+        main(["up", "--port=0", "--http-port=0"])
+    """
+    done = subprocess.run([sys.executable, "-c", code], cwd=tmp_path, capture_output=True, text=True, check=True)
+    assert done.stderr.startswith("bootstrap.servers=")
+    later = ("core.groups.group_coordinator", "broker.reads.read_ledger", "cluster.waits.summary", "harness.passwords")
+    assert not {f"minikafka.{name}" for name in later} & set(done.stderr.split())
