@@ -34,7 +34,7 @@ const SYMBOLS = {
   "in the ISR": box(COLOURS.isr),
   "down": box(COLOURS.down),
   "paused": box(COLOURS.paused, { stroke: COLOURS.way, "stroke-dasharray": "3 3" }),
-  "unknown: not connected": box(COLOURS.line),
+  "unknown: not connected": box(COLOURS.line, { stroke: COLOURS.line }),
   "has the record": dot(COLOURS.way),
   "record committed": ring,
   "has another record at this offset": dot(COLOURS.dim),
@@ -318,9 +318,9 @@ class Drawing {
   }
 }
 
-/** Return the first clause of a step's sentence, without the broker that its lane names. */
+/** Return a step's sentence without the broker that its lane names, and without that broker's roles. */
 function shortSentence(step) {
-  return sentence(step).split(";")[0].replace(new RegExp(`^broker ${step.broker} `), "");
+  return sentence(step).split(/; (?:it|broker \d+) was /)[0].replace(new RegExp(`^broker ${step.broker} `), "");
 }
 
 /** Return the round distance between two ticks that is at least this long. */

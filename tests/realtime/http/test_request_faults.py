@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka import ErrorCode, KafkaError
-from minikafka.broker.requests import request_journal
+from minikafka.broker.requests.request_journal import ENTRIES_MAX
 from minikafka.http.fields import validate_value
 from minikafka.http.route_table import ROUTES
 from tests.support.http_api import Answer, serving
@@ -60,14 +60,14 @@ async def test_error_about_the_action_of_a_rule_names_the_fields_of_the_route(ac
         assert message == f"a rule needs one of error, drop, delay_ms, hold, throttle_ms, not {given}"
 
 
-async def test_spent_fault_and_its_request_are_listed_after_other_requests(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(request_journal, "ENTRIES_MAX", 3)
+async def test_spent_fault_and_its_request_are_listed_after_other_requests() -> None:
     async with serving() as api:
         await api.cluster.create_topic("orders")
         await api.post("/v1/faults", {"api": "Produce", "delay_ms": 1, "times": 1})
         client = api.cluster.client(client_id="app")
-        for _ in range(6):
-            await client.produce("orders", 0, [b"a"])
+        for count in (1, ENTRIES_MAX):
+            for _ in range(count):
+                await client.produce("orders", 0, [b"a"])
             found = await api.get("/v1/requests?faulted=true")
             fits(found, "requests")
             assert [(each["api"], each["acks"]) for each in found.value["requests"]] == [("Produce", -1)]
