@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from msgspec.structs import asdict
@@ -9,6 +10,7 @@ from msgspec.structs import asdict
 from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request, unknown_broker_error
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.broker.requests.request_log import RecordedRequest
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.actions import translate_cluster_errors
@@ -68,9 +70,13 @@ async def remove_faults(call: ApiRequest) -> dict[str, Any]:
 
 async def list_requests(call: ApiRequest) -> dict[str, Any]:
     """Return the newest requests of clients, newest last."""
-    filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker", "faulted")}
-    with translate_cluster_errors(call):
-        requests = call.cluster.requests.filter(**filters)
+    filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker")}
+    faulted = call.given["faulted"]
+    requests: Sequence[RecordedRequest] = call.cluster.requests
+    # The console asks once a second, and a filter reads the whole log.
+    if faulted or any(value is not None for value in filters.values()):
+        with translate_cluster_errors(call):
+            requests = call.cluster.requests.filter(**filters, faulted=faulted)
     return {
         "requests": [
             {

@@ -228,10 +228,10 @@ class RequestLog(Sequence[RecordedRequest]):
     def __getitem__(self, index: slice) -> list[RecordedRequest]: ...
 
     def __getitem__(self, index: int | slice) -> RecordedRequest | list[RecordedRequest]:
-        selected = self._request_response_pairs()[index]
-        if isinstance(selected, Exchange):
-            return self._to_recorded_request(selected)
-        return [self._to_recorded_request(exchange) for exchange in selected]
+        entries = tuple(self._journal.exchanges)
+        if isinstance(index, slice):
+            return [self._to_recorded_request(Exchange(*fields)) for fields in entries[index]]
+        return self._to_recorded_request(Exchange(*entries[index]))
 
     def __iter__(self) -> Iterator[RecordedRequest]:
         return map(self._to_recorded_request, self._request_response_pairs())
