@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from tests.browser.chromium import running_chromium
+from tests.support.patience import PATIENCE_S
 from tests.support.running_up import Up
 
 SHOTS = os.environ.get("MINIKAFKA_SHOTS")
@@ -66,7 +67,7 @@ def load(up: Up, topic: str, partitions: int, per_second: int = 400) -> Iterator
 @pytest.fixture(scope="session")
 def chromium() -> Iterator[Any]:
     """The browser."""
-    pytest.importorskip("playwright.sync_api")
+    pytest.importorskip("playwright.sync_api").expect.set_options(timeout=PATIENCE_S * 1_000)
     with running_chromium() as browser:
         yield browser
 
@@ -83,6 +84,7 @@ def complaints() -> Iterator[list[str]]:
 def page(chromium: Any, complaints: list[str]) -> Iterator[Any]:
     """A page in a fresh profile."""
     context = chromium.new_context(viewport={"width": 1440, "height": 900}, color_scheme="light")
+    context.set_default_timeout(PATIENCE_S * 1_000)
     context.add_init_script(DIARY)
     page = context.new_page()
     page.on("console", lambda said: complaints.append(f"{said.type}: {said.text}"))

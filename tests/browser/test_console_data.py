@@ -113,7 +113,7 @@ def test_one_avro_record_among_100_000_is_found_and_a_group_is_reset_to_it(
         began = page.evaluate("performance.now()")
         page.fill("#text", "disputed")
         page.keyboard.press("Enter")
-        page.wait_for_selector("#read-about:text-is('1 match in 100,000 records')", timeout=300_000)
+        page.wait_for_selector("#read-about:text-is('1 match in 100,000 records')")
         took_ms, during = page.evaluate("performance.now()") - began, figures()
         page.wait_for_timeout(took_ms)
         print(f"search: {took_ms:.0f} ms; acknowledgements, longest pause: {during}; idle: {figures()}")

@@ -14,12 +14,12 @@ from minikafka.core.records.batch import split_batches
 from minikafka.http.server import HttpServer
 from tests.browser.conftest import leave
 from tests.house.tree import ROOT
+from tests.support.patience import PATIENCE_S
 from tests.support.running_up import running
 
 pytestmark = pytest.mark.browser
 
 EVIL = "<img src=x onerror=alert(1)>"
-PATIENCE_S = 60
 CONFIG = {"broker.heartbeat.interval.ms": 200, "broker.session.timeout.ms": 3_000, "replica.lag.time.max.ms": 300_000}
 # Offsets come from the positions on the screen, so that a shape in the wrong place fails the test.
 DRAWN = """() => {
@@ -99,7 +99,7 @@ class Story(Controls):
 
     def check(self, *ends: int) -> None:
         """Wait until the logs have these ends, in the order of the replicas, and the page shows them."""
-        for _ in range(PATIENCE_S * 10):
+        for _ in range(int(PATIENCE_S * 10)):
             expected = self._expected()
             actual_ends = tuple(len(self._records.get(broker, ())) for broker in self.replicas)
             drawn = self.page.evaluate(DRAWN)
@@ -121,7 +121,6 @@ def story(page: Any) -> Iterator[Story]:
 @contextmanager
 def story_of(page: Any, cluster: Cluster) -> Iterator[Story]:
     """The page of a partition with one record, reached from the table of topics."""
-    page.set_default_timeout(PATIENCE_S * 1_000)
     with cluster, HttpServer(cluster) as server:
         page.goto(server.url)
         page.click('[data-topic="orders"] .toggle')
@@ -253,7 +252,7 @@ def test_page_does_not_claim_to_know_the_topics_while_all_brokers_are_down(page:
             page.click(f'.views [href="#{view}"]')
             page.wait_for_selector(f"#{line} >> text=The topics are unknown, because no broker is running.")
         cluster.restart(1)
-        page.wait_for_selector("#log-title:text-is('orders-0')", timeout=PATIENCE_S * 1_000)
+        page.wait_for_selector("#log-title:text-is('orders-0')")
         leave(page)
 
 
@@ -270,7 +269,6 @@ def test_recipe_for_a_lagging_follower_loses_the_record(page: Any) -> None:
     options = re.search(
         r"To make a follower lag, run `minikafka up (.+?)`", (ROOT / "docs/guides/console.md").read_text("utf-8")
     )
-    page.set_default_timeout(PATIENCE_S * 1_000)
     with running(*options[1].split(), config=()) as up:
         page.goto(f"{up.url}/#replicas")
         page.wait_for_selector("#lanes .lane >> nth=2")

@@ -17,7 +17,6 @@ from tests.support.running_up import running
 pytestmark = pytest.mark.browser
 
 expect = pytest.importorskip("playwright.sync_api").expect
-expect.set_options(timeout=30_000)  # as for all other waits of a page
 
 GAP = "#history-drawing rect:has(title:text-is('not connected'))"
 SOON = {"broker.heartbeat.interval.ms": 200, "broker.session.timeout.ms": 1500, "replica.lag.time.max.ms": 1500}
