@@ -187,11 +187,9 @@ def render_scores_document(mutations: Mapping[str, Mutation], search_results: Ma
 
 
 _PLANTED_FIRST = """
-## Planted first
+## The effect of tuning
 
-These bugs were planted before the trials were changed to find their kinds. The faults, clients and rules of that time found {before} of {total} in six
-seeds each. The current ones, some of which were written for one of these bugs, find {after}.
-
+Before the trials were tuned on these {total} bugs, they found {before} of them in six seeds each. They now find {after}.
 The bugs are {names}.
 """
 
