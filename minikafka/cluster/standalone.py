@@ -21,6 +21,7 @@ from minikafka.broker.net.network import Network
 from minikafka.cluster.nodes.data_directory import DataDirectory
 from minikafka.cluster.nodes.hosting import BrokerEnvironment, DataDirectoryRefused, host_memory_limit_bytes
 from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.nodes.protection_note import ProtectionNote
 from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.stored_notes import describe_overridden_configs
@@ -216,6 +217,7 @@ class StandaloneBroker:
         self.security = StandaloneSecurity(options)
         self._directory: DataDirectory | None = None
         self._retention: RetentionNote | None = None
+        self._protection: ProtectionNote | None = None
         try:
             self._node = self._make_node(loop)
         except BaseException:
@@ -251,6 +253,8 @@ class StandaloneBroker:
             message = "nothing is imported, because %s has logs: to import again, use a new directory"
             logger.warning(message, options.data)
         if options.data is not None:
+            has_login = security is not None and any(map(security.requires_login, security.listeners))
+            self._protection = ProtectionNote(options.data, config.explicit, requires_login=has_login, is_new=is_new)
             self._retention = RetentionNote(options.data, config.explicit, is_new=is_new)
             config = config.with_overrides(self._retention.inherited)
         new_node: Callable[..., Node] = Node
@@ -394,6 +398,8 @@ class StandaloneBroker:
         self.security.save_certificate_authority()
         if self._retention is not None:
             self._retention.save()
+        if self._protection is not None:
+            self._protection.save()
 
     @property
     def _has_sasl(self) -> bool:

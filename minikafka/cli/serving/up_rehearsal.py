@@ -19,8 +19,9 @@ from minikafka.cli.serving import up
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, schema_registry_of
+from minikafka.cluster.internals import brokers_of, schema_registry_of, security_of
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster, require_broker_folders_and_logs
+from minikafka.cluster.nodes.protection_note import ProtectionNote
 from minikafka.system import expand_home
 
 
@@ -37,6 +38,8 @@ def rehearse_restart(options: UpOptions, own_ports: Collection[int]) -> None:
             return
         require_broker_folders_and_logs(folder, stored)
         cluster, _, _, config = up.check_options(options)
+        explicit = brokers_of(cluster).configs[cluster.brokers[0]].explicit
+        ProtectionNote(folder, explicit, requires_login=security_of(cluster).requires_login, is_new=False)
         if options.exit_with is not None:
             up.make_process_liveness_check(options.exit_with)
         _check_ports(options, list(_needed_ports(cluster, options, config, stored.racks)), own_ports)

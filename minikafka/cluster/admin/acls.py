@@ -6,10 +6,9 @@ from minikafka.cluster.admin.controller import send_controller_request, wait_for
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
+from minikafka.core.base.config_authorizer import STANDARD_AUTHORIZER
 from minikafka.core.wire.versions import ApiKey
 
-_CLASS = "authorizer.class.name"
-_STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 _FIELDS = (
     "resource_type", "resource_name", "resource_pattern_type", "principal", "host", "operation",
     "permission_type",
@@ -113,7 +112,9 @@ class AclAdmin:
         brokers = self._brokers
         if not brokers.addresses:
             raise RuntimeError(NOT_STARTED)
-        if not brokers.given.get(_CLASS):
-            brokers.override_configs({_CLASS: _STANDARD})
+        if not brokers.given.get("authorizer.class.name"):
+            if brokers.protection is not None:
+                brokers.protection.save_acls()
+            brokers.override_configs(STANDARD_AUTHORIZER)
             for node in brokers.nodes.values():
-                node.set_authorizer({_CLASS: _STANDARD})
+                node.set_authorizer(STANDARD_AUTHORIZER)

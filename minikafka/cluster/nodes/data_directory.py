@@ -23,12 +23,13 @@ from minikafka.system import close_locked, fsync_directory, open_locked
 from minikafka.unpatched.files import Path, os
 
 RETENTION_FILE = "retention.json"
+PROTECTION_FILE = "protection.json"
 _LOCK = ".lock"
 _META = "meta.properties"
 _CHECK_INTERVAL_S = 0.5
 _VERSION = "1"
 _KEYS = ("cluster.id", "node.id", "directory.id")
-_NOT_LOGS = (_LOCK, _META, f"{_META}.tmp", RETENTION_FILE, f".{RETENTION_FILE}")
+_NOT_LOGS = (_LOCK, _META, f"{_META}.tmp", RETENTION_FILE, f".{RETENTION_FILE}", PROTECTION_FILE, f".{PROTECTION_FILE}")
 
 
 @contextmanager

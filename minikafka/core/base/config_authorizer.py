@@ -20,6 +20,8 @@ _WITH_ZOOKEEPER = "kafka.security.authorizer.AclAuthorizer"
 
 AUTHORIZER_KEYS = frozenset((_SUPER_USERS, _ALLOW))
 """The configs that only the authorizer reads; tools do not list them."""
+STANDARD_AUTHORIZER: Mapping[str, str] = {_CLASS: _STANDARD}
+"""The config that enables the authorizer."""
 
 
 class AuthorizerConfig(Struct, frozen=True):
