@@ -1,4 +1,4 @@
-"""Reads the configs that are given to a whole cluster, and warns about unknown ones.
+"""Reads the configs that are given to a whole cluster, and checks their names.
 
 The configs of a cluster often come from the server.properties of one broker. So names of other
 releases and plugins are allowed.
@@ -49,27 +49,31 @@ def resolve_data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bo
 
 
 def config_for_all_brokers(user_config: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
-    """Return the configs that apply to every broker, and warn about unknown names.
+    """Return the configs that apply to every broker, and check their names.
 
     The id of the first broker is left out; `first_broker_id` returns it.
 
     Raises:
-        ConfigError: a placeholder of a config provider has no value.
+        ConfigError: a name is mistaken, or a placeholder of a config provider has no value.
     """
     user_config = {name: value for name, value in user_config.items() if name not in _OF_ONE_BROKER}
     if any("${" in value for value in user_config.values() if isinstance(value, str)):
         user_config = resolve_config_providers(
             {name: format_config_value(value) for name, value in user_config.items()}
         )
-    warn_of_unknown_configs(user_config)
+    check_config_names(user_config)
     return dict(user_config)
 
 
-def warn_of_unknown_configs(user_config: Mapping[str, object]) -> None:
-    """Give a `ConfigWarning` if Kafka does not define some of these broker configs."""
+def check_config_names(user_config: Mapping[str, object]) -> None:
+    """Raise ConfigError for a name that stands for a broker config, and warn of other unknown names."""
     if any(name not in BROKER_KEYS for name in user_config):
-        from minikafka.core.base.config_names import unknown_configs_with_suggestions
+        from minikafka.core.base.config_names import mistaken_configs, unknown_configs_with_suggestions
 
+        if mistaken := unknown_configs_with_suggestions(mistaken_configs(user_config)):
+            raise ConfigError(
+                f"Kafka's brokers would ignore these configs, so correct or remove them: {', '.join(mistaken)}"
+            )
         unknown = unknown_configs_with_suggestions(user_config)
         if unknown:
             message = f"Kafka does not know these configs, so they have no effect: {', '.join(unknown)}"

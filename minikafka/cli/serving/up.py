@@ -41,6 +41,7 @@ from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
+from minikafka.core.base.config_names import mistaken_configs
 from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.wire.codec import preload_message_schemas
@@ -310,13 +311,14 @@ def _build_cluster(options: UpOptions, config: Mapping[str, str], image: ImageSe
     if registry is None and options.schema_registry:
         registry = REGISTRY_PORT
     brokers = options.brokers or default_broker_count(options, image)
+    mistaken = mistaken_configs(config)  # of a file or a variable, with which Kafka starts too
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always", ConfigWarning)
         # `_load_settings` has listed the unknown configs.
         warnings.filterwarnings("ignore", "Kafka does not know", ConfigWarning)
         cluster = AsyncCluster(
             brokers,
-            config,
+            {name: text for name, text in config.items() if name not in mistaken},
             host=host,
             port=port,
             seed=options.seed,

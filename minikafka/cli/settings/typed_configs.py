@@ -11,31 +11,9 @@ from collections.abc import Collection
 from minikafka.cli.settings.up_options import LOG_DIR_CONFIGS
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
-from minikafka.core.base.config_names import unknown_configs_with_suggestions
+from minikafka.core.base.config_names import REMOVED_IN, unknown_configs_with_suggestions
 from minikafka.core.base.words import escape_control_characters
 from minikafka.core.wire.releases import normalize_kafka_version
-
-_REMOVED_IN = {
-    "3.0": ("advertised.host.name", "advertised.port", "host.name", "port"),
-    "4.0": (
-        "auto.include.jmx.reporter",
-        "broker.id.generation.enable",
-        "control.plane.listener.name",
-        "controlled.shutdown.max.retries",
-        "controlled.shutdown.retry.backoff.ms",
-        "delegation.token.master.key",
-        "inter.broker.protocol.version",
-        "leader.imbalance.per.broker.percentage",
-        "log.message.downconversion.enable",
-        "log.message.format.version",
-        "log.message.timestamp.difference.max.ms",
-        "offsets.commit.required.acks",
-        "password.encoder.",
-        "reserved.broker.max.id",
-        "zookeeper.",
-    ),
-}
-"""The configs that only earlier releases know. One that ends with a dot is a prefix."""
 
 
 def refuse_harmful_typed_configs(names: Collection[str], version: str | None, *, has_data: bool) -> None:
@@ -45,7 +23,7 @@ def refuse_harmful_typed_configs(names: Collection[str], version: str | None, *,
         has_data: the logs are in files.
     """
     release = NEWEST_RELEASE if version is None else normalize_kafka_version(version)
-    former = [name for since, removed in _REMOVED_IN.items() if release < since for name in removed]
+    former = [name for since, removed in REMOVED_IN.items() if release < since for name in removed]
     prefixes = tuple(name for name in former if name.endswith("."))
     doubtful = [name for name in names if name not in (*former, *DYNAMIC_KEYS) and not name.startswith(prefixes)]
     if unknown := unknown_configs_with_suggestions(doubtful):

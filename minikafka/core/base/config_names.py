@@ -7,6 +7,7 @@ org.apache.kafka.common.config.AbstractConfig.logUnused.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from difflib import get_close_matches
 
@@ -18,6 +19,27 @@ from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
 _LISTENER_PREFIX = "listener.name."
 # Configs of earlier releases. Some resemble a current config that means something else.
 _REMOVED = ("zookeeper.",)
+REMOVED_IN = {
+    "3.0": ("advertised.host.name", "advertised.port", "host.name", "port"),
+    "4.0": (
+        "auto.include.jmx.reporter",
+        "broker.id.generation.enable",
+        "control.plane.listener.name",
+        "controlled.shutdown.max.retries",
+        "controlled.shutdown.retry.backoff.ms",
+        "delegation.token.master.key",
+        "inter.broker.protocol.version",
+        "leader.imbalance.per.broker.percentage",
+        "log.message.downconversion.enable",
+        "log.message.format.version",
+        "log.message.timestamp.difference.max.ms",
+        "offsets.commit.required.acks",
+        "password.encoder.",
+        "reserved.broker.max.id",
+        "zookeeper.",
+    ),
+}
+"""The configs that only earlier releases know. One that ends with a dot is a prefix."""
 _RESEMBLANCE = 0.8
 # The configs of the Java clients and of librdkafka that people paste into a broker's file.
 _OF_CLIENTS = """acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.num.messages batch.size
@@ -61,6 +83,25 @@ def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
         near = nearest_broker_config(name)
         unknown.append(name if near is None else f"{name} (did you mean {near}?)")
     return unknown
+
+
+def mistaken_configs(names: Iterable[str]) -> list[str]:
+    """Return the names that stand for a broker config, but have no effect. Other unknown names may be right.
+
+    >>> mistaken_configs(["min.insync.replica", "retention.ms", "confluent.ssl.keystore.location", "broker.rack"])
+    ['min.insync.replica', 'retention.ms']
+    """
+    former = [name for removed in REMOVED_IN.values() for name in removed]
+    mistaken = []
+    for name in names:
+        if is_broker_config(name) or name in former or name in DYNAMIC_KEYS:
+            continue
+        near = nearest_broker_config(name)
+        # A plugin puts its own word before the name of a config.
+        first_word = re.split(r"[._-]", name.strip().lower())[0]
+        if name in TOPIC_SYNONYMS or (near and get_close_matches(first_word, near.split("."), cutoff=_RESEMBLANCE)):
+            mistaken.append(name)
+    return mistaken
 
 
 def is_broker_config(name: str) -> bool:

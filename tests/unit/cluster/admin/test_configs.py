@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka import AsyncCluster, ConfigWarning, KafkaError
+from minikafka import AsyncCluster, ConfigError, ConfigWarning, KafkaError
 from minikafka.cluster.internals import admin_of
 
 pytestmark = pytest.mark.realtime
@@ -55,8 +55,14 @@ async def test_wrong_call_is_refused_with_its_reason(config, owner, error, messa
 
 async def test_unknown_broker_config_gives_a_warning_because_kafka_accepts_it():
     async with AsyncCluster(1) as cluster:
-        with pytest.warns(ConfigWarning, match="message.max.byte"):
-            await cluster.set_config({"message.max.byte": 1})
+        with pytest.warns(ConfigWarning, match="my.plugin"):
+            await cluster.set_config({"my.plugin": 1})
+
+
+async def test_topic_config_without_a_topic_is_refused():
+    async with AsyncCluster(1) as cluster:
+        with pytest.raises(ConfigError, match=r"did you mean log\.retention\.ms"):
+            await cluster.set_config({"retention.ms": 1})
 
 
 async def test_replication_throttle_gives_a_warning_only_as_a_static_config():
