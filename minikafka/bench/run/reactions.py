@@ -15,14 +15,22 @@ from minikafka.bench.run.coordinator_watch import CoordinatorWatch
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
+from minikafka.bench.run.member_watch import MemberWatch
 
 
 class Reactions:
     """The elections, changes of ISRs and rebalances that the faults of one run have yet to cause."""
 
     def __init__(
-        self, history: FaultHistory, monitor: ClusterMonitor, coordinators: CoordinatorWatch, load: Load, ledger: Ledger
+        self,
+        history: FaultHistory,
+        monitor: ClusterMonitor,
+        coordinators: CoordinatorWatch,
+        members: MemberWatch,
+        load: Load,
+        ledger: Ledger,
     ) -> None:
+        self._members = members
         self._history = history
         self._monitor = monitor
         self._coordinators = coordinators
@@ -66,12 +74,18 @@ class Reactions:
         """Return True if a fault has stopped a member whose partitions another one has yet to take over."""
         clients = self._load.clients
         plan = None if fault.span.client is None else clients[fault.span.client].plan
-        if not isinstance(plan, ConsumerPlan) or not self._ledger.groups[plan.group].owners.has_idle_partition:
+        if not isinstance(plan, ConsumerPlan):
             return False
-        return any(
-            isinstance(other.plan, ConsumerPlan)
-            and (other.plan.group, other.plan.topic, other.plan.command) == (plan.group, plan.topic, [])
+        working = [
+            other.plan.topic
+            for other in clients.values()
+            if isinstance(other.plan, ConsumerPlan)
+            and other.plan.group == plan.group
             and other.is_running
             and not links.fault_stopping(other.name)
-            for other in clients.values()
-        )
+        ]
+        if plan.topic not in working:
+            return False
+        if (membership := self._members.groups.get(plan.group)) is not None:
+            return bool(fault.effect.stops) and membership.awaits_takeover(fault.span.at_s, len(working))
+        return self._ledger.groups[plan.group].owners.has_idle_partition

@@ -32,6 +32,7 @@ from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.lower_bounds import LowerBounds
+from minikafka.bench.run.member_watch import MemberWatch
 from minikafka.bench.run.pauses import PauseCauses
 from minikafka.bench.run.phases import Phases
 from minikafka.bench.run.reactions import Reactions
@@ -143,7 +144,8 @@ class _ExperimentRun:
         self._coordinators = CoordinatorWatch(watch, self._load)
         self._undo = UndoLog(experiment, cluster, watch, progress)
         self._faults = FaultRunner(experiment, cluster, watch, ledger, self._load, self._undo)
-        self._reactions = Reactions(self._faults.history, watch, self._coordinators, self._load, ledger)
+        self._members = MemberWatch(experiment, watch)
+        self._reactions = Reactions(self._faults.history, watch, self._coordinators, self._members, self._load, ledger)
         self._unanswered: list[str] = []
         self._reader = LogReader(experiment, watch, ledger)
         self._command_losses = CommandLosses(experiment, cluster.brokers, watch, ledger)
@@ -335,6 +337,7 @@ class _ExperimentRun:
                 self._reader.watch_for_expired_offsets(),
                 self._reader.poll_last_stable_offsets(),
                 self._reader.read_records_before_they_expire(expiring),
+                self._members.follow(),
                 self._supervise_clients_and_sample_lag(),
             )
             background_tasks = [group.create_task(reader) for reader in readers]

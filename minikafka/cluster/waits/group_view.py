@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _NAMED = 9
 """The last version of OffsetFetch that has the names of topics."""
 # The request that describes a group, by the group's kind.
-_DESCRIBED_BY: Mapping[str, ApiKey] = {
+DESCRIBED_BY: Mapping[str, ApiKey] = {
     "classic": ApiKey.DESCRIBE_GROUPS,
     "consumer": ApiKey.CONSUMER_GROUP_DESCRIBE,
     "share": ApiKey.SHARE_GROUP_DESCRIBE,
@@ -180,7 +180,7 @@ def read_group(source: GroupSource, name: str, *, offsets: bool = True) -> Group
         return Group(name)
     # Each kind has its own request. ListGroups would name the kind, but it reads all groups.
     unsupported = None
-    for kind in _DESCRIBED_BY:
+    for kind in DESCRIBED_BY:
         try:
             described = _request_description(source, coordinator, name, kind)
         except KafkaError as error:
@@ -258,7 +258,7 @@ def read_subscriptions(source: GroupSource, group: Group) -> dict[str, tuple[str
 
 def _request_description(source: GroupSource, broker_id: int, name: str, group_type: str) -> Any | None:
     """Return the coordinator's description of a group; None if it has none of this type."""
-    key = _DESCRIBED_BY.get(group_type, ApiKey.DESCRIBE_GROUPS)
+    key = DESCRIBED_BY.get(group_type, ApiKey.DESCRIBE_GROUPS)
     wanted = "groups" if key is ApiKey.DESCRIBE_GROUPS else "group_ids"
     shape: Shape = {wanted: [name], "include_authorized_operations": False}
     (described,) = source.send_request(broker_id, key, shape).groups

@@ -107,3 +107,24 @@ def test_skipped_records_of_a_command_agree_with_its_own_account(tmp_path, reset
     group = row["groups"]["billing"]
     assert (group["skipped"], group["unknown"]) == (row["stored"] - len(account.read_text().split()), 0)
     assert [cause["cure"] for cause in row["causes"]] == ["Set auto.offset.reset=earliest."] * (reset == "latest")
+
+
+@pytest.mark.parametrize("protocol", ["classic", "consumer"])
+def test_load_lasts_until_another_command_has_taken_over_from_a_crashed_one(tmp_path, protocol):
+    """Otherwise the crashed member's records stay unread until the end, and no takeover can skip them."""
+    own = {"session.timeout.ms": 6000, "heartbeat.interval.ms": 500} if protocol == "classic" else {}
+    program = READER.replace("config | ", f"config | {own | {'group.protocol': protocol}} | ")
+    command = [sys.executable, "-c", program, "{address}", "earliest", str(tmp_path / "{name}")]
+    session = dict.fromkeys(("group.consumer.session.timeout.ms", "group.consumer.min.session.timeout.ms"), 6000)
+    tables = {
+        "cluster": {"brokers": 1, "defaults": "minikafka", "config": session},
+        "topics": {"orders": {"partitions": 2}},
+        "producers": [{"topic": "orders", "rate": 10}],
+        "consumers": [{"topic": "orders", "group": "billing", "members": 2, "command": command}],
+        "faults": [{"at": 6, "do": "crash", "client": "billing-1"}],
+        "expect": {"groups.billing.skipped": 0},
+    }
+    row = run(tmp_path, code=0, **tables)
+    assert row["seconds"] > 11
+    (unmet,) = run(tmp_path, seconds=8, **tables)["unmet"]
+    assert "was not tested" in unmet
