@@ -18,6 +18,31 @@ _SECTION = re.compile(r"^(Args|Attributes|Raises|Cancellation):(.*)$")
 _TITLES = {"Args": "Arguments", "Attributes": "Attributes", "Raises": "Raises"}
 _ENTRY = re.compile(r"\n    ([\w, ]+): .*(?:\n        .*)*")
 _NAMED_ENTRIES = re.compile(rf"\n\n(Args|Attributes):((?:{_ENTRY.pattern})+)")
+_LIST = re.compile(rf"\n\n(Args|Attributes|Raises):((?:{_ENTRY.pattern})+)")
+
+CONVENTIONS = """\
+In all methods, `topic` is a topic's name, `partition` a partition's number from 0, `group` a group id, and `broker` a broker's id. A `timeout` is in
+seconds, and has [the default of `wait_until`](#wait_until) unless the signature shows another.
+
+The addresses, `client` and `client_settings` raise `RuntimeError` before the start. The address and the methods of the schema registry also raise it if the cluster has no registry.
+"""
+
+_COVERED_BY_CONVENTIONS = {
+    "topic: name of the topic.",
+    "topic: name of a topic.",
+    "partition: number of the partition, counted from 0.",
+    "partition: number of the partition.",
+    "partition: number of a partition.",
+    "group: the group id.",
+    "group: group id.",
+    "group: id of a group.",
+    "broker: id of the broker.",
+    "timeout: seconds to wait.",
+    "timeout: seconds to wait; see `wait_until` for the default.",
+    "RuntimeError: the cluster is not started.",
+    "RuntimeError: the cluster has no registry, or is not started.",
+}
+"""Entries that each docstring needs for `help`, but that a page states only once."""
 
 
 def _methods(name: str) -> dict[str, Any]:
@@ -52,6 +77,8 @@ def signature(path: str) -> str:
         text = argument.name
         if argument.kind is argument.VAR_POSITIONAL:
             text, keywords_began = f"*{text}", True
+        if argument.kind is argument.VAR_KEYWORD:
+            text = f"**{text}"
         if argument.annotation is not argument.empty:
             text += f": {_annotation(argument.annotation)}"
         if argument.default is not argument.empty:
@@ -78,12 +105,27 @@ def first_sentence(value: Any) -> str:
     return re.split(r"(?<=[^.]\.) (?=[A-Z`])", " ".join(paragraph.split()))[0]
 
 
-def described(path: str) -> str:
-    """Return the signature and the docstring of a function, a method, a property or a constructor."""
+def described(path: str, known: Collection[str] = ()) -> str:
+    """Return the signature and the docstring of a callable or a property, without the `known` entries."""
     value = resolve(path)
     parameters = [] if isinstance(value, property) else [each.name for each in public_parameters(path)]
     text = _only(inspect.getdoc(value) or "", Args=parameters, Attributes=MEMBERS.get(path, ()))
-    return f"```text\n{signature(path)}\n```\n\n{_markdown(text)}"
+    return f"```text\n{signature(path)}\n```\n\n{_markdown(_without(text, {*known, *_COVERED_BY_CONVENTIONS}))}"
+
+
+def _entries(text: str) -> list[str]:
+    """Return the entries in the sections of a docstring."""
+    return [each[0].strip() for found in _LIST.finditer(text) for each in _ENTRY.finditer(found[2])]
+
+
+def _without(text: str, known: Collection[str]) -> str:
+    """Return a docstring without these entries, and without the sections that have no others."""
+
+    def section(found: re.Match[str]) -> str:
+        entries = [each[0] for each in _ENTRY.finditer(found[2]) if each[0].strip() not in known]
+        return f"\n\n{found[1]}:{''.join(entries)}" if entries else ""
+
+    return _LIST.sub(section, text)
 
 
 def _only(text: str, **kept: Collection[str]) -> str:
@@ -102,7 +144,12 @@ def _text(name: str) -> str:
     text = inspect.getdoc(resolve(name)) or ""
     if "\nAttributes:" not in text:  # the arguments of a dataclass are its attributes
         text = text.replace("\nArgs:", "\nAttributes:")
-    return _markdown(_only(text, Attributes=MEMBERS[name]))
+    return _markdown(_without(_only(text, Attributes=MEMBERS[name]), _COVERED_BY_CONVENTIONS))
+
+
+def _details(name: str) -> str:
+    """Return the docstring of a class without its first paragraph, for a class that the page introduces itself."""
+    return _text(name).partition("\n\n")[2]
 
 
 def _returned(name: str) -> str:
@@ -190,14 +237,15 @@ def cluster_reference() -> str:
         CLUSTER_HEAD,
         _constructor(),
         "## Methods\n",
+        CONVENTIONS,
         *_links_by_kind(list(found), found),
         *(_member(f"AsyncCluster.{name}") for name in found),
         "## One broker\n",
         "`cluster.broker(2)` returns a `SyncBroker` or a `BrokerHandle` with these methods, without the argument `broker`:",
         _links(_methods("SyncBroker")),
         "## A service\n",
-        "`cluster.service(...)` returns a `Service`. With `AsyncCluster` it returns an `AsyncService`, whose methods you await.\n",
-        _text("AsyncService"),
+        "`cluster.service(...)` returns a `Service`, or with `AsyncCluster` an `AsyncService`, whose methods you await.\n",
+        _details("AsyncService"),
         *_members("service", "AsyncService"),
         "## Links\n",
         "`cluster.network`, a `SyncNetwork` or a `ClusterNetwork`, has these methods. An endpoint is a broker id or a client id.\n",
@@ -210,17 +258,16 @@ def cluster_reference() -> str:
         described("FaultRule"),
         "`cluster.faults`, a `RequestFaults`, has these methods.\n",
         *_members("faults", "RequestFaults"),
-        "`faults.add`, `fail_next` and `lose_response` return an `ActiveFault`.\n",
-        _text("ActiveFault"),
+        "`faults.add`, `fail_next` and `lose_response` return an `ActiveFault`. As a context manager, it removes its rule on exit.\n",
+        _details("ActiveFault"),
         *_members("fault", "ActiveFault"),
         "## Recorded requests\n",
-        "`cluster.requests` is a `RequestLog`, which is a sequence.\n",
-        _text("RequestLog"),
+        "`cluster.requests` is a `RequestLog`: a sequence of the clients' most recent requests, oldest first.\n",
+        _details("RequestLog"),
         *_members("requests", "RequestLog"),
         _returned("RecordedRequest"),
         "## Events\n",
-        "`cluster.events` is an `EventLog`, a sequence of `Event` objects. [Events](events.md) lists the kinds and reasons.\n",
-        _text("EventLog"),
+        "`cluster.events` is an `EventLog`, a sequence of the latest 50,000 `Event` objects. [Events](events.md) lists the kinds and reasons.\n",
         *_members("events", "EventLog"),
         "## `Client`\n",
         _text("Client"),
@@ -267,8 +314,8 @@ def _constructor() -> str:
     return f"```text\n{signature('Cluster')}\n```\n\n{_markdown(details)}"
 
 
-def _member(path: str) -> str:
-    return f"### `{path.rpartition('.')[2]}`\n\n{described(path)}"
+def _member(path: str, known: Collection[str] = ()) -> str:
+    return f"### `{path.rpartition('.')[2]}`\n\n{described(path, known)}"
 
 
 SIMULATION_HEAD = """\
@@ -277,6 +324,7 @@ SIMULATION_HEAD = """\
 Made from docstrings by `tools/gen_docs.py`; do not edit.
 
 Import these names with `from minikafka import sim`. [Simulation](../guides/simulation.md) explains how they work together.
+Arguments such as `topic` have the same meaning as in [the cluster's methods](cluster.md#methods).
 """
 
 
@@ -299,7 +347,9 @@ def simulation_reference() -> str:
     parts = [
         SIMULATION_HEAD,
         "## Run a scenario\n",
-        *(_member(f"sim.{name}") for name in ("test", "sometimes", "run")),
+        *(_member(f"sim.{name}") for name in ("test", "sometimes")),
+        _member("sim.run", known=_entries(inspect.getdoc(sim.test) or "")),
+        "The other arguments are those of [`test`](#test).\n",
         _returned("sim.Result"),
         *_members("result", "sim.Result"),
         _member("sim.simulate"),
@@ -312,12 +362,12 @@ def simulation_reference() -> str:
         _text("sim.Simulation"),
         *_members("s", "sim.Simulation"),
         "## `Host`\n",
-        "`s.host(name)` returns a host.\n",
-        _text("sim.Host"),
+        "`s.host(name)` returns a simulated machine, whose name works as a host name in the simulation.\n",
+        _details("sim.Host"),
         *_members("host", "sim.Host"),
         "## Brokers\n",
-        "`s.broker(id)` returns a `BrokerHost`, and `s.brokers` all of them.\n",
-        _text("sim.BrokerHost"),
+        "`s.broker(id)` returns a `BrokerHost`: a broker and its machine.\n",
+        _details("sim.BrokerHost"),
         *_members("broker", "sim.BrokerHost"),
         "## Disks\n",
         "`s.broker(id).disk` is a `SimDisk`.\n",
@@ -343,8 +393,13 @@ def simulation_reference() -> str:
 
 def _members(owner: str, kind: str) -> Iterator[str]:
     """Render the methods and properties of a class under headings such as `owner.name`."""
-    for name in _methods(kind):
-        yield f"### `{owner}.{name}`\n\n{described(f'{kind}.{name}')}"
+    for name, member in _methods(kind).items():
+        path = f"{kind}.{name}"
+        if name in MEMBERS["AsyncCluster"] and member.__doc__ == resolve(f"AsyncCluster.{name}").__doc__:
+            text = f"```text\n{signature(path)}\n```\n\nWorks like [the cluster's method](cluster.md#{name}).\n"
+        else:
+            text = described(path)
+        yield f"### `{owner}.{name}`\n\n{text}"
 
 
 def _call(kind: Any) -> str:
