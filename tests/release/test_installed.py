@@ -116,7 +116,7 @@ def source(request: pytest.FixtureRequest, repository: Path) -> str:
 def test_documented_commands_work_after_a_fresh_install(
     page: str, source: str, repository: Path, tmp_path: Path
 ) -> None:
-    """A command fails only if the page shows that it has found a lost record."""
+    """A command fails only if the page shows that it has found a lost or missed record."""
     variables = new_venv(tmp_path)
     if page.startswith("examples/"):
         shutil.copytree(repository / "examples", tmp_path / "examples")
@@ -132,7 +132,8 @@ def test_documented_commands_work_after_a_fresh_install(
     assert commands[0][0].startswith("pip install")
     for command, shown in commands:
         command = command.replace("/path/to/minikafka", shlex.quote(source))
-        output = run(command, folder, variables, code=int("\nLost: " in shown))
+        has_finding = "\nLost: " in shown or command.startswith("minikafka lost")
+        output = run(command, folder, variables, code=int(has_finding))
         assert not shown or matches(shown, output), f"{page} shows for {command}:\n{shown}"
     if page == "README.md":
         # The reader's own test run must not stumble over the files that the README added.
