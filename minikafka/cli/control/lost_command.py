@@ -157,5 +157,5 @@ def _require_final(answer: Mapping[str, Any]) -> None:
         raise CommandFailed(COMMAND, f"cannot list the lost records: {problem}")
     if reasons := answer["doubts"]:
         others = f" (and {format_count(len(reasons) - 1, 'more partition')} likewise)" if len(reasons) > 1 else ""
-        fix = "Restart any replica that it needs, and try again after `minikafka wait for-leader`"
+        fix = "Restart any replica that it needs, and try again after `minikafka wait for-leader TOPIC`"
         raise CommandFailed(COMMAND, f"the list of losses is not final: {reasons[0]}{others}. {fix}")

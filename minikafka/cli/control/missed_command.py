@@ -39,7 +39,8 @@ def show_missed_records(command: str, api: ApiClient, group: str, topic: str | N
         show_note(escape_control_characters(f"This is uncertain: {answer['uncertainty']}"))
     if offline:
         places = format_list(offline) if len(offline) <= _NAMED_MAX else format_count(len(offline), "partition")
-        fix = "try again after `minikafka wait for-leader`"
+        first_topic, _, partition = offline[0].rpartition("-")
+        fix = f"try again after `minikafka wait for-leader {first_topic} {partition}`"
         raise CommandFailed(command, f"the list is not final, because there is no running leader for {places}; {fix}")
     if not (missed or uncertain):
         subject = "record" if topic is None else f"record of {topic}"

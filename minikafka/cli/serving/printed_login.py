@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from minikafka.cli.arguments.parsing import parse_key_value_pairs
+from minikafka.system import is_private_to_user, user_temporary_folder
 
 if TYPE_CHECKING:
     from minikafka.cluster.security.client_settings import ConnectionDetails
@@ -34,7 +35,6 @@ class PrintedLogin:
     def __init__(self, command: str, typed: Mapping[str, Any]) -> None:
         self._command = command
         self._typed = typed
-        self._cleanup = ExitStack()
         self._file: Path | None = None
 
     def format(self, access: ConnectionDetails) -> str:
@@ -48,7 +48,7 @@ class PrintedLogin:
             return lines
         settings = client_settings("java", access)
         try:
-            file = self._file = self._file or self._write_private_file(client_properties_file(settings))
+            file = self._file = self._file or _write_private_file(access.servers, client_properties_file(settings))
         except OSError:  # a container can be read-only
             del settings[_JAAS]
             note = f"to log in, a client must add {_JAAS} with the password of {access.user[0]}"
@@ -73,15 +73,21 @@ class PrintedLogin:
                     public += [*module.passwords.items(), *filter(None, [module.username_and_password])]
         return (user, password) in public
 
-    def _write_private_file(self, content: str) -> Path:
-        import tempfile  # it would delay each start
-
-        folder = tempfile.TemporaryDirectory(prefix="minikafka-", ignore_cleanup_errors=True)
-        file = Path(self._cleanup.enter_context(folder), "client.properties")
-        file.touch(0o600)
-        file.write_text(content, "ascii")
-        return file
-
     def close(self) -> None:
         """Remove the file, if there is one."""
-        self._cleanup.close()
+        if self._file is not None:
+            self._file.unlink(missing_ok=True)
+
+
+def _write_private_file(servers: str, content: str) -> Path:
+    """Write a file that is named after the brokers' addresses, so that a saved output survives a restart."""
+    import hashlib
+
+    folder = user_temporary_folder("minikafka-logins")
+    folder.mkdir(0o700, exist_ok=True)
+    if not is_private_to_user(folder):
+        raise PermissionError(f"other users have access to {folder}")
+    file = folder / f"{hashlib.sha256(servers.encode()).hexdigest()[:16]}.properties"
+    file.touch(0o600)
+    file.write_text(content, "ascii")
+    return file

@@ -180,6 +180,15 @@ def test_error_about_a_malformed_password_leaves_it_out(project: Project, name: 
     assert MARK not in "".join(project.run(f"up --port 0 --http-port 0 {SASL} --properties p", code=2))
 
 
+def test_saved_output_still_logs_in_after_a_restart(project: Project) -> None:
+    (port,) = free_ports(1)
+    up = f"up -d --port {port} --http-port 0 --brokers 1 --topic orders {plant(project, 'project user')}"
+    (project.folder / "saved.properties").write_text(project.run(up)[0])
+    project.run("down")
+    project.run(up)
+    assert project.run("topics list --command-config saved.properties")[0] == "orders\n"
+
+
 def test_typed_password_is_printed_with_the_other_settings(project: Project) -> None:
     with project.start(f"up --port 0 --http-port 0 --brokers 1 {SASL} --user shop={MARK}") as process:
         process.stdout.readline()
