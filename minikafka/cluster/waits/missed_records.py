@@ -27,8 +27,7 @@ class MissedRecords:
         record that is deleted before its commit is missed. Records that the group has yet to read are not, and a
         seek back or a reset to an earlier offset heals a gap. The list is ordered by topic, partition and offset.
 
-        The brokers cannot see what an application does with the records that they have sent: it may drop them, or
-        seek past them. Records that were compacted, deleted with their topic, or deleted before the group first read
+        Records that were compacted, deleted with their topic, or deleted before the group first read
         the topic are not listed, and `lost_records` has those that the log has lost.
 
         Args:

@@ -157,9 +157,7 @@ class Waits:
         A member that is paused, frozen, cut off or not polled does not fetch, so the wait fails. If that is
         intended, wait until `group(name).is_stable` instead.
 
-        The brokers cannot see that an application has stopped while its last fetch is waiting, while it has
-        fetched records left, or while its library goes on fetching. Nor can they see that it is going to seek or
-        pause after a fetch. They can take a consumer with `assign()` for a member with the same client id.
+        docs/reference/limits.md lists what the brokers cannot see.
 
         Args:
             name: the group id.
@@ -180,8 +178,6 @@ class Waits:
         has arrived since the call, or a consumer that is working through fetched records. Use it for a consumer
         without a group. Any consumer counts, including one of your test, so use `wait_for_group` to wait for
         a particular group and all its members.
-
-        What `wait_for_group` cannot see, this wait cannot see either.
 
         Args:
             topic: name of the topic. It need not exist yet.
@@ -217,9 +213,8 @@ class Waits:
         that chooses its own offsets is known from its first commit on, by what its client id fetches in
         the topics of the group's offsets.
 
-        The brokers cannot know the partitions or the isolation level of a consumer that has not begun to
-        read, nor a new topic that the pattern of a classic member has yet to find. If another reader of the topic
-        has the group's client id, a skipped partition may need a commit. A group that only uses `assign()` does not exist until its first commit.
+        A group that only uses `assign()` does not exist until its first commit. If another reader of the topic
+        has the group's client id, a skipped partition may need a commit.
 
         Args:
             name: the group id.
