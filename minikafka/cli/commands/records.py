@@ -80,7 +80,7 @@ def produce(target: Any, topic: str, **options: Any) -> int:
 @option(
     "--until",
     metavar="OFFSET|TIME",
-    help="Stop before this position, written as for --from, or at the current end if that comes first.",
+    help="Stop before the record at which --from would start, or at the current end if that comes first.",
 )
 @option("--tail", type=Number(int, 0), metavar="N", help="Start with the last N records of each partition.")
 @option("--max-messages", "-n", type=Number(int, 0), metavar="N", help="Stop after N records.")
