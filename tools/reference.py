@@ -24,7 +24,8 @@ CONVENTIONS = """\
 In all methods, `topic` is a topic's name, `partition` a partition's number from 0, `group` a group id, and `broker` a broker's id. A `timeout` is in
 seconds, and has [the default of `wait_until`](#wait_until) unless the signature shows another.
 
-The addresses, `client` and `client_settings` raise `RuntimeError` before the start. The address and the methods of the schema registry also raise it if the cluster has no registry.
+You get a `RuntimeError` if you ask for an address, a client or its settings before the start, or use a schema registry that the cluster does not have. A method that
+needs a running broker also raises it if that broker is down or does not exist.
 """
 
 _COVERED_BY_CONVENTIONS = {
@@ -39,6 +40,12 @@ _COVERED_BY_CONVENTIONS = {
     "broker: id of the broker.",
     "timeout: seconds to wait.",
     "timeout: seconds to wait; see `wait_until` for the default.",
+    "a: a broker id, the client id of a client that has sent a request, or a list of them.",
+    "a: a broker id, a host, the name of a host, or several of them.",
+    "b: the other side, in the same form.",
+    "b: the other side, in the same forms as `a`.",
+    "RuntimeError: the broker is not running.",
+    "RuntimeError: the broker is not running or does not exist.",
     "RuntimeError: the cluster is not started.",
     "RuntimeError: the cluster has no registry, or is not started.",
 }
@@ -248,7 +255,8 @@ def cluster_reference() -> str:
         _details("AsyncService"),
         *_members("service", "AsyncService"),
         "## Links\n",
-        "`cluster.network`, a `SyncNetwork` or a `ClusterNetwork`, has these methods. An endpoint is a broker id or a client id.\n",
+        "`cluster.network`, a `SyncNetwork` or a `ClusterNetwork`, has these methods. The sides `a` and `b` of a link are each a broker id,",
+        "the client id of a client that has sent a request, or a list of them.\n",
         *_members("network", "ClusterNetwork"),
         "## Time\n",
         "`cluster.clock`, a `ClusterClock`, has one method. The `SyncClock` of a `Cluster` blocks until the brokers are done.\n",
@@ -344,12 +352,18 @@ def simulation_reference() -> str:
     kinds = {kind.__name__: kind for kind in sim.ALL_KINDS}
     checks = [sim.no_acked_lost, sim.no_duplicates, sim.offsets_monotonic, sim.replicas_agree]
     errors = [value for name in sim.__all__ if _is_error(value := getattr(sim, name))]
+    of_test, of_run = (_entries(inspect.getdoc(each) or "") for each in (sim.test, sim.run))
+    shared = {each.name for each in public_parameters("Cluster")} - {"seed", "topics"}  # these two differ
+    of_cluster = [entry for entry in (*of_test, *of_run) if entry.partition(":")[0] in shared]
+    common = faults.cluster_faults()
     parts = [
         SIMULATION_HEAD,
         "## Run a scenario\n",
-        *(_member(f"sim.{name}") for name in ("test", "sometimes")),
-        _member("sim.run", known=_entries(inspect.getdoc(sim.test) or "")),
-        "The other arguments are those of [`test`](#test).\n",
+        _member("sim.test", known=of_cluster),
+        "The other arguments are those of [`Cluster`](cluster.md).\n",
+        _member("sim.sometimes"),
+        _member("sim.run", known=[*of_test, *of_cluster]),
+        "The other arguments are those of [`test`](#test) and [`Cluster`](cluster.md).\n",
         _returned("sim.Result"),
         *_members("result", "sim.Result"),
         _member("sim.simulate"),
@@ -374,14 +388,16 @@ def simulation_reference() -> str:
         _text("sim.SimDisk"),
         *_members("disk", "sim.SimDisk"),
         "## Network\n",
-        "`s.network`, a `SimNetwork`, has these methods. Pass a broker id, the name of a host, or the `Host`.\n",
+        "`s.network`, a `SimNetwork`, has these methods. Name a machine by its broker id, its name or its `Host`; `a` and `b` can also be lists.\n",
         *_members("network", "sim.SimNetwork"),
         "## Faults\n",
         "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them, but there is no `sim.reassign`.",
         "`sim.crash` is an alias of `kill`.\n",
         _table(kinds),
-        "`s.at` takes these kinds of `Fault` from `minikafka.faults`, and `s.on_fault` gets them.\n",
-        _table({_call(kind): kind for kind in FAULTS}),
+        "`s.at` takes a `Fault` from `minikafka.faults`, and `s.on_fault` gets one. There is a class for each of [a cluster's faults](faults.md):",
+        textwrap.fill(", ".join(f"`{_call(kind)}`" for kind in FAULTS if kind in common), 120) + ".\n",
+        "A simulation also has these:\n",
+        _table({_call(kind): kind for kind in FAULTS if kind not in common}),
         "## Checks\n",
         "Pass these to `s.check`.\n",
         _table({check.__name__: check for check in checks}),
