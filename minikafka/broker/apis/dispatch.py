@@ -1,4 +1,4 @@
-"""Passes frames to their handlers; the only module that turns errors into responses.
+"""Passes frames to their handlers, and answers a request that fails as a whole.
 
 The dispatcher handles framing and versions, and finds handlers in the registry. It has code for
 only two APIs: it answers ApiVersions requests in unknown versions, and lets Produce requests share

@@ -13,16 +13,22 @@ class Partition {
     this.replicas = state.replicas;
     this.isr = state.isr;
     // The metadata still names a leader that is down, until a controller replaces it.
-    this.leaderless = state.leader === null || brokers.get(state.leader)?.state === "down";
+    this.lacksRunningLeader = state.leader === null || brokers.get(state.leader)?.state === "down";
     this.underReplicated = state.isr.length < state.replicas.length;
     // Offsets follow in an event of their own. Until then, the previous ones are the newest.
     this.highWatermark = before?.highWatermark ?? null;
     this.logStart = before?.logStart ?? null;
+    this.lacksLeaderLog = before?.lacksLeaderLog ?? false;
     this.ends = before?.ends ?? {};
     this.rate = before?.rate ?? 0;
     this.sample = before?.sample ?? null;
     this.movedAt = before?.movedAt ?? 0;
     this.version = 0;
+  }
+
+  /** A leader that has restarted runs, but opens no log before it has reached a controller. */
+  get leaderless() {
+    return this.lacksRunningLeader || this.lacksLeaderLog;
   }
 
   /** Return the lag of a replica, or null if its end or the leader's is unknown. */
@@ -35,6 +41,7 @@ class Partition {
   updateOffsets(timeMs, line) {
     this.highWatermark = line.high_watermark;
     this.logStart = line.log_start_offset;
+    this.lacksLeaderLog = line.high_watermark === null;
     this.ends = line.log_end_offsets;
     this.version += 1;
     this.movedAt = performance.now();
@@ -161,8 +168,13 @@ export class Model {
 
   #applyOffsets(data) {
     for (const [name, lines] of Object.entries(data.topics)) {
-      // If the partition is newer than the state, the next state brings its offsets again.
-      for (const line of lines) this.partition(name, line.partition)?.updateOffsets(data.time_ms, line);
+      for (const line of lines) {
+        const partition = this.partition(name, line.partition);
+        if (partition === undefined) continue; // it is newer than the state, and the next state brings its offsets again
+        const { leaderless } = partition;
+        partition.updateOffsets(data.time_ms, line);
+        if (partition.leaderless !== leaderless) this.shape += 1;
+      }
     }
   }
 }

@@ -83,6 +83,14 @@ def test_partition_whose_leader_is_down_is_leaderless() -> None:
 
 
 @pytest.mark.long
+def test_partition_whose_leader_runs_without_its_log_is_leaderless() -> None:
+    line = {"partition": 0, "high_watermark": None, "log_end_offsets": {}}
+    events = [HELLO, ("offsets", {"time_ms": 0, "topics": {"orders": [line]}}), state()]
+    assert after(events, "model.summary().leaderless") == 1
+    assert after([*events, offsets(1, b1=0)], "model.summary().leaderless") == 0
+
+
+@pytest.mark.long
 def test_offsets_and_rate_outlast_a_state_unless_the_topic_is_another() -> None:
     events = [HELLO, offsets(0, b1=0), offsets(2_000, b1=50)]
     recreated = state(topics=[{"name": "orders", "topic_id": "another", "internal": False}])
