@@ -76,18 +76,20 @@ class PrintedLogin:
     def close(self) -> None:
         """Remove the file, if there is one."""
         if self._file is not None:
-            self._file.unlink(missing_ok=True)
+            with suppress(OSError):  # a cleaner of temporary files may have been quicker
+                self._file.unlink()
+                self._file.parent.rmdir()
 
 
 def _write_private_file(servers: str, content: str) -> Path:
-    """Write a file that is named after the brokers' addresses, so that a saved output survives a restart."""
+    """Write a file whose folder is named after the brokers' addresses, so that a saved output survives a restart."""
     import hashlib
 
-    folder = user_temporary_folder("minikafka-logins")
+    folder = user_temporary_folder(f"minikafka-login-{hashlib.sha256(servers.encode()).hexdigest()[:16]}")
     folder.mkdir(0o700, exist_ok=True)
     if not is_private_to_user(folder):
         raise PermissionError(f"other users have access to {folder}")
-    file = folder / f"{hashlib.sha256(servers.encode()).hexdigest()[:16]}.properties"
+    file = folder / "client.properties"
     file.touch(0o600)
     file.write_text(content, "ascii")
     return file

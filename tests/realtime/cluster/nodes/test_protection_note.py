@@ -36,6 +36,19 @@ def test_start_with_less_protection_is_refused_until_the_named_file_is_deleted(t
         assert [record.value for record in cluster.records("orders")] == [b"tea"]
 
 
+def test_folder_starts_whole_after_its_damaged_note_is_deleted(tmp_path):
+    with Cluster(1, data=tmp_path, topics=["orders"], **SASL) as cluster:
+        cluster.produce("orders", b"tea")
+    (tmp_path / "protection.json").write_text("{")
+    with pytest.raises(RuntimeError, match=r"protection\.json is damaged.*Delete it"):
+        Cluster(1, data=tmp_path, **SASL).start()
+    (tmp_path / "protection.json").unlink()
+    with Cluster(1, data=tmp_path, **SASL) as cluster:
+        assert [record.value for record in cluster.records("orders")] == [b"tea"]
+    with pytest.raises(RuntimeError, match="required a login"):
+        Cluster(1, data=tmp_path).start()
+
+
 def test_failed_start_adds_no_protection(tmp_path):
     with Cluster(1, data=tmp_path, topics=["orders"]):
         pass
