@@ -186,7 +186,10 @@ def test_saved_output_still_logs_in_after_a_restart(project: Project) -> None:
     (project.folder / "saved.properties").write_text(project.run(up)[0])
     project.run("down")
     project.run(up)
-    assert project.run("topics list --command-config saved.properties")[0] == "orders\n"
+    try:
+        assert project.run("topics list --command-config saved.properties")[0] == "orders\n"
+    finally:
+        project.run("down")
 
 
 def test_typed_password_is_printed_with_the_other_settings(project: Project) -> None:
