@@ -97,11 +97,20 @@ def mistaken_configs(names: Iterable[str]) -> list[str]:
         if is_broker_config(name) or name in former or name in DYNAMIC_KEYS:
             continue
         near = nearest_broker_config(name)
-        # A plugin puts its own word before the name of a config.
-        first_word = re.split(r"[._-]", name.strip().lower())[0]
-        if name in TOPIC_SYNONYMS or (near and get_close_matches(first_word, near.split("."), cutoff=_RESEMBLANCE)):
+        if name in TOPIC_SYNONYMS or (near and _has_only_words_of(name, near)):
             mistaken.append(name)
     return mistaken
+
+
+def _has_only_words_of(name: str, config: str) -> bool:
+    """A name with a word of its own can belong to a plugin or to another release, however similar the rest is."""
+    unused = config.split(".")
+    for word in re.split(r"[._-]", name.strip().lower()):
+        similar = get_close_matches(word, unused, 1, _RESEMBLANCE)
+        if not similar:
+            return False
+        unused.remove(similar[0])
+    return True
 
 
 def is_broker_config(name: str) -> bool:

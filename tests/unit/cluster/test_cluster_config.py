@@ -43,7 +43,8 @@ def test_configs_of_plugins_and_other_releases_are_not_refused() -> None:
         confluent.metrics.reporter.topic.replicas cruise.control.metrics.topic opa.authorizer.url rsm.config.chunk.size
         strimzi.authorization.client.id log.message.timestamp.difference.max.ms log.message.format.version port
         advertised.host.name delegation.token.master.key zookeeper.connection.timeout.ms offsets.commit.required.acks
-        zookeeper.ssl.keystore.location password.encoder.secret group.id quota.producer.default"""
+        zookeeper.ssl.keystore.location password.encoder.secret group.id quota.producer.default
+        unstable.metadata.versions.enable group.share.max.groups group.share.record.lock.partition.limit"""
     with pytest.warns(ConfigWarning):
         assert list(config_for_all_brokers(dict.fromkeys(names.split(), "1"))) == names.split()
 
