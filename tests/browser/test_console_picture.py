@@ -48,7 +48,9 @@ def produce(up: Up, topic: str, count: int = 1, **config: object) -> None:
     assert producer.flush(60) == 0
 
 
-def test_saved_picture_explains_itself_and_lists_find_the_crash(page: Any, shot: Callable[[str], None]) -> None:
+def test_history_finds_a_crash_and_saves_a_picture_with_title_and_legend(
+    page: Any, shot: Callable[[str], None]
+) -> None:
     with running("--topic", "orders:1:3") as up:
         opened(page, up, "history")
         up.ask("/v1/faults", {"api": "Produce", "delay_ms": 1, "times": 1})

@@ -97,7 +97,7 @@ def test_list_drops_the_records_that_a_restore_has_replaced(page: Any, kafka: Cl
     assert listed(page) == ["kept"]
 
 
-def test_list_shows_the_record_that_takes_the_offset_of_a_lost_one(page: Any) -> None:
+def test_records_view_replaces_a_lost_record_with_the_new_one_at_its_offset(page: Any) -> None:
     """The end of the partition is the same before and after."""
     with Cluster(2, controllers=1) as kafka, HttpServer(kafka) as server:
         kafka.create_topic("orders", replication_factor=2)
@@ -176,7 +176,7 @@ def test_follow_repeats_a_failed_request(page: Any, kafka: Cluster, up: Up) -> N
     assert "NOT CONNECTED" not in page.text_content("#read-about")
 
 
-def test_matches_are_counted_apart_from_the_rows(
+def test_search_counts_all_matches_although_the_list_holds_fewer(
     page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]
 ) -> None:
     """Each record counts once, also if more arrive while a burst is read."""

@@ -112,7 +112,7 @@ def test_replicas_have_their_true_states(page: Any, shot: Callable[[str], None])
         shot("true-states")
 
 
-def test_frozen_broker_is_marked_and_only_it_can_be_thawed(page: Any) -> None:
+def test_only_a_broker_with_frozen_metadata_is_marked_stale_and_offers_thaw(page: Any) -> None:
     with watching(page, Cluster(2, topics=["orders"])) as cluster:
         cluster.freeze_metadata(2)
         expect(card(page, 2).get_by_text("stale metadata")).to_be_visible()

@@ -76,7 +76,7 @@ def state(**changed: object) -> tuple[str, dict[str, Any]]:
 
 
 @pytest.mark.long
-def test_partition_whose_leader_is_down_is_leaderless() -> None:
+def test_partition_counts_as_leaderless_while_the_metadata_names_a_dead_leader() -> None:
     down = state(brokers=[{"id": 1, "state": "down"}, {"id": 2, "state": "up"}])
     counts = {"brokers": 2, "up": 1, "partitions": 1, "underReplicated": 0, "leaderless": 1}
     assert after([HELLO, down], "model.summary()") == counts

@@ -99,7 +99,7 @@ class JavaPattern:
         """
         try:
             return re.compile(_TRANSLATED.sub(_translate_to_python, self._pattern), re.ASCII)
-        except (re.error, RecursionError, OverflowError) as error:
+        except (re.error, ValueError, RecursionError, OverflowError) as error:
             raise UnsupportedPattern(
                 f"Python cannot read the pattern {_shortened(self._pattern)!r}: {getattr(error, 'msg', error)}; "
                 "write it without constructs that only Java has"

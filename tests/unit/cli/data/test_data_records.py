@@ -47,7 +47,7 @@ def test_null_key_and_value_are_printed_as_null() -> None:
     assert json.loads(line_of("json", tombstone))["value"] is None
 
 
-def test_json_format_writes_each_character_as_pythons_json_does() -> None:
+def test_consume_format_json_escapes_characters_like_json_dumps() -> None:
     text = "".join(map(chr, [*range(0xD800), *range(0xE000, 0x10100)]))
     fields = {"topic": "orders", "partition": 2, "offset": 0, "timestamp_ms": -1, "key": "", "value": text}
     expected = json.dumps({**fields, "headers": [[text, None], ["", ""]]}, ensure_ascii=False)

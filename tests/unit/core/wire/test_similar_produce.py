@@ -38,7 +38,7 @@ def test_request_for_another_partition_does_not_need_the_codec(version, size, mo
 
 @pytest.mark.parametrize("version", [3, 8, 9, 13])
 @pytest.mark.parametrize("fields", [{}, {"topic": "tea"}, {"indexes": [1, 2]}, {"indexes": []}, {"records": None}])
-def test_request_with_other_topics_or_partitions_is_similar(version, fields):
+def test_produce_request_for_other_partitions_is_decoded_as_by_the_full_decoder(version, fields):
     usual, other = frame(version), frame(version, **fields)
     assert decoder_after(usual).decode(other) == decode(other)
     assert decoder_after(other).decode(usual) == decode(usual)
@@ -59,7 +59,7 @@ def test_request_with_other_settings_is_not_decoded(other):
 
 
 @pytest.mark.parametrize("version", [9, 13])
-def test_changed_frame_gets_the_verdict_of_the_codec(version):
+def test_mutated_produce_request_is_decoded_or_refused_as_by_the_full_decoder(version):
     def settings(header, request):
         return header.api_version, header.client_id, request.transactional_id, request.acks, request.timeout_ms
 

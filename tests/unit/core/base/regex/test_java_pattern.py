@@ -60,14 +60,14 @@ def test_whole_text_matches_as_in_java_also_if_the_pattern_needs_backtracking(pa
     assert list(filter(JavaPattern(pattern).matches, NAMES)) == matched
 
 
-@pytest.mark.parametrize("pattern", ["[a-z&&[^b]]++", r"(\p{Alpha})\1"])
-def test_pattern_that_neither_matcher_knows_gets_no_verdict(pattern):
+@pytest.mark.parametrize("pattern", ["[a-z&&[^b]]++", "(?iu)a", r"(\p{Alpha})\1"])
+def test_valid_pattern_that_cannot_be_matched_is_refused_with_the_reason(pattern):
     with pytest.raises(UnsupportedPattern, match="constructs that only Java has"):
         JavaPattern(pattern).matches("a")
 
 
 @given(st.text(alphabet="ab()[]{}|*+?^$.\\-,&01pQEk<>!=é", max_size=12))
-def test_arbitrary_pattern_raises_only_regex_error(pattern):
+def test_random_pattern_is_searched_or_refused_but_never_crashes_the_parser(pattern):
     try:
         found = JavaPattern(pattern).is_found_in("ab")
     except RegexError:
