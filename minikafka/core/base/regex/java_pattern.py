@@ -136,6 +136,12 @@ def _is_word_char(text: str, position: int) -> bool:
     return 0 <= position < len(text) and (text[position].isalnum() or text[position] == "_")
 
 
+def _case_variants(char: str) -> tuple[str, str, str]:
+    """Return the character, its upper case, and the lower case of that. Java maps one character to only one."""
+    upper = char.upper() if len(char.upper()) == 1 else char
+    return char, upper, upper.lower()[0]
+
+
 def _class_from_mask(mask: int) -> _CharacterClass:
     return lambda char: bool(mask >> ord(char) & 1)
 
@@ -279,8 +285,8 @@ class _Parser:
                 self._raise_syntax_error(f"the group {name} is defined twice")
             self._names.update([name] if name else ())
             self._flags = "".join(sorted({*outer, *(added or "")} - {*(removed or "")}))
-            if self._flags.strip("is"):
-                self._unsupported = "other flags than i and s"
+            if self._flags.strip("isu"):
+                self._unsupported = "other flags than i, s and u"
             if end == ")":
                 return None
         part = self._parse_alternatives(depth + 1)
@@ -352,6 +358,11 @@ class _Parser:
     def _class_from_range(self, low: str, high: str) -> _CharacterClass:
         if "i" not in self._flags:
             return lambda char: low <= char <= high
+        if "u" in self._flags and low == high:
+            _, upper, lower = _case_variants(low)
+            return lambda char: char == low or (upper != lower and _case_variants(char)[-1] == lower)
+        if "u" in self._flags:
+            return lambda char: any(low <= variant <= high for variant in _case_variants(char))
         return lambda char: low <= char <= high or (char.isascii() and low <= char.swapcase() <= high)
 
     def _parse_class(self, depth: int) -> _CharacterClass:
