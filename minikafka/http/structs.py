@@ -71,10 +71,10 @@ class ClusterBody(Fields):
     metadata_offset: Annotated[Int64, openapi_description("Of the newest applied metadata record, or -1.")]
     brokers: Annotated[list[Id], openapi_description("Ids of all brokers.")]
     brokers_up: Annotated[list[Id], openapi_description("Ids of the brokers that are up.")]
-    topics: Count
-    partitions: Count
-    leaderless_partitions: Count
-    under_replicated_partitions: Annotated[Count, openapi_description("With a replica that is not in sync.")]
+    topics: Annotated[Count | None, openapi_description("All counts are null while no broker has loaded the metadata.")]
+    partitions: Count | None
+    leaderless_partitions: Count | None
+    under_replicated_partitions: Annotated[Count | None, openapi_description("With a replica that is not in sync.")]
 
 
 class BrokerBody(Fields):

@@ -27,6 +27,12 @@ async def get_cluster(call: ApiRequest) -> dict[str, Any]:
     """Return the cluster's id, controller, brokers and counts of partitions."""
     state = call.cluster.overview(with_topics=False)
     partitions = _partition_images(call.cluster)
+    counts = {
+        "topics": len(_topic_images(call.cluster)),
+        "partitions": len(partitions),
+        "leaderless_partitions": sum(not partition.has_leader for partition in partitions),
+        "under_replicated_partitions": sum(len(partition.isr) < len(partition.replicas) for partition in partitions),
+    }
     return {
         "cluster_id": state.cluster_id,
         "bootstrap_servers": call.cluster.bootstrap_servers,
@@ -37,10 +43,7 @@ async def get_cluster(call: ApiRequest) -> dict[str, Any]:
         "metadata_offset": state.metadata_offset,
         "brokers": [broker.id for broker in state.brokers],
         "brokers_up": [broker.id for broker in state.brokers if broker.condition == "up"],
-        "topics": len(_topic_images(call.cluster)),
-        "partitions": len(partitions),
-        "leaderless_partitions": sum(not partition.has_leader for partition in partitions),
-        "under_replicated_partitions": sum(len(partition.isr) < len(partition.replicas) for partition in partitions),
+        **(counts if brokers_of(call.cluster).view.has_loaded_metadata() else dict.fromkeys(counts)),
     }
 
 

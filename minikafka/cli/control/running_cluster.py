@@ -86,7 +86,7 @@ def format_lag(group: Mapping[str, Any]) -> str:
 def count_leaderless(now: Snapshot) -> int:
     """Count the partitions without a leader. If there is no controller, a broker that is down keeps its own."""
     abandoned = sum(broker["leads"] for broker in now.brokers if broker["state"] == "down")
-    return int(now.cluster["leaderless_partitions"] + abandoned)
+    return int((now.cluster["leaderless_partitions"] or 0) + abandoned)
 
 
 def describe_state(now: Snapshot) -> str:

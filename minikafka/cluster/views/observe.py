@@ -106,9 +106,10 @@ class ClusterView:
         newest = max(images, key=lambda image: image.offset)
         known = self.commits.newest_image()
         # If no broker has loaded the metadata, it may be lost with the disks.
-        return known if known is not None and known.offset > newest.offset and self._has_loaded_metadata() else newest
+        return known if known is not None and known.offset > newest.offset and self.has_loaded_metadata() else newest
 
-    def _has_loaded_metadata(self) -> bool:
+    def has_loaded_metadata(self) -> bool:
+        """Return whether a running broker knows the current metadata."""
         return any(node.broker.is_controller or node.broker.lifecycle.is_unfenced for node in self.nodes.values())
 
     def is_current(self, topic: str, partition: int, state: PartitionImage) -> bool:
@@ -120,7 +121,7 @@ class ClusterView:
 
         A restarted broker applies its metadata log only when a controller has confirmed it.
         """
-        if not self._has_loaded_metadata():
+        if not self.has_loaded_metadata():
             raise KafkaError(
                 ErrorCode.BROKER_NOT_AVAILABLE,
                 "no running broker has loaded the current metadata yet; "

@@ -252,7 +252,8 @@ async def test_only_routes_that_need_a_broker_return_503_while_all_brokers_are_d
     """Routes that need a broker return 503, and the other routes still respond."""
     async with serving(1) as api:
         await api.post("/v1/brokers/1/crash")
-        assert (await api.get("/v1/cluster")).value["brokers_up"] == []
+        cluster = fits(await api.get("/v1/cluster"), "cluster")
+        assert (cluster["brokers_up"], cluster["topics"], cluster["leaderless_partitions"]) == ([], None, None)
         want = (503, "BROKER_NOT_AVAILABLE")
         assert (await api.get("/v1/topics")).error == want
         assert (await api.get("/v1/topics/orders")).error == want
