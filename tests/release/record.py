@@ -27,7 +27,7 @@ from tests.release.releases import ARCHIVES, LATEST, version_key
 from tests.release.running import GROUPS, run_probes, run_python
 from tests.release.shapes import Facts
 
-RECORDERS = {"data.tar.xz": "stored_data", "security.tar.xz": "stored_security", "cluster.tar.xz": "stored_cluster"}
+RECORDERS = {f"{kind}.tar.xz": f"stored_{kind}" for kind in ("data", "security", "cluster", "protection")}
 """The module in tests/release that writes each archive."""
 PAGES = {"benchmarks": "minikafka bench", "checks": "minikafka check", "simulations": "minikafka matrix"}
 """For a group of probes, a text that the pages about its outputs contain. Other groups use the whole manual."""

@@ -15,7 +15,13 @@ ARCHIVES = archives("data.tar.xz")
 
 
 @pytest.mark.parametrize(
-    ("name", "first"), [("data.tar.xz", "0.1.0"), ("security.tar.xz", "0.2.0"), ("cluster.tar.xz", "0.4.0")]
+    ("name", "first"),
+    [
+        ("data.tar.xz", "0.1.0"),
+        ("security.tar.xz", "0.2.0"),
+        ("cluster.tar.xz", "0.4.0"),
+        ("protection.tar.xz", "0.12.0"),
+    ],
 )
 def test_each_release_has_an_archive_of_each_format_that_it_stores(name: str, first: str) -> None:
     assert list(archives(name)) == [each for each in released_versions() if version_key(each) >= version_key(first)]

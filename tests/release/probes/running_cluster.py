@@ -74,6 +74,7 @@ def _probe_other_clusters(prober: Prober) -> None:
     commands.probe_project_file(prober)
     _probe_event_of_race(prober)
     _probe_lost_records(prober)
+    _probe_missed_records(prober)
 
 
 def _probe_voters(prober: Prober) -> None:
@@ -127,6 +128,23 @@ def _probe_lost_records(prober: Prober) -> None:
         prober.command(f"lost {commands.PATIENT}")
         prober.command(f"lost orders --format json {commands.PATIENT}", as_json())
         routes.probe_past_events(prober, api, "loss")
+
+
+def _probe_missed_records(prober: Prober) -> None:
+    """Let retention delete two records that a group has not read, and list them by route and by command."""
+    topics = {"orders": {"config": {"retention.ms": 3_600_000}}}
+    with Cluster(1, CONFIG, topics=topics) as cluster, HttpServer(cluster) as server:
+        os.environ["MINIKAFKA_HTTP"] = server.url
+        api = HttpClient(prober, server.url, {})
+        api.ask("POST /v1/groups/reset-offsets", {"group": "billing", "topic": "orders", "to": "earliest"})
+        cluster.produce("orders", [b"tea", b"cake"])
+        cluster.clock.advance(7200)
+        cluster.wait_until(lambda: cluster.missed_records("billing"), timeout=PATIENCE_S)
+        api.probe("GET /v1/groups/missed?group=billing")
+        api.probe("GET /v1/groups/missed-totals")
+        prober.command(f"lost --group billing {commands.PATIENT}")
+        wait = {"group": "billing", "timeout": 0.1}
+        api.probe("POST /v1/waits/consumed", wait, case="missed")
 
 
 def _probe_events_of_coordinators(prober: Prober) -> None:
