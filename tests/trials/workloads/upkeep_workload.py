@@ -163,13 +163,14 @@ class UpkeepWorkload:
             await consumer.getmany(timeout_ms=1_000)
             await consumer.commit({ClientPartition(LONG, 0): 0})
             await asyncio.sleep(max(0.0, left_s - self._simulation.now))
-            # aiokafka's `stop` raises CancelledError if a fetch waits for its retry.
-            errors = await asyncio.gather(consumer.stop(), return_exceptions=True)
-            if errors[0] is not None:
-                self._simulation.note(f"{_GROUP} does not close: {errors[0]!r}")
-                await consumer._client.close()
         except (ClientError, OSError, KeyError) as error:
-            self._simulation.note(f"{_GROUP} ends: {error!r}")
+            self._simulation.note(f"{_GROUP} leaves early: {error!r}")
+        # After an error too, because its heartbeats would keep the group's offsets from expiring.
+        # aiokafka's `stop` raises CancelledError if a fetch waits for its retry.
+        errors = await asyncio.gather(consumer.stop(), return_exceptions=True)
+        if errors[0] is not None:
+            self._simulation.note(f"{_GROUP} does not close: {errors[0]!r}")
+            await consumer._client.close()
 
 
 async def check_retention_and_expiry_periodically(simulation: Simulation) -> None:
