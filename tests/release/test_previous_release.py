@@ -60,8 +60,11 @@ def test_waits_that_were_correct_in_the_previous_release_are_still_correct(previ
     assert now.returncode == 0, now.stderr
     # The judge has a list of exceptions, which are faults that the brokers cannot know. One that has grown is a break.
     comparison = [*judge, "--read", "now.jsonl", "--compare", "before.jsonl"]
-    worse = run_python(comparison, tmp_path).stdout.partition("Now with a fault:")[2]
+    changes, _, worse = run_python(comparison, tmp_path).stdout.partition("Now with a fault:")
     exceptions = dict.fromkeys(re.findall(r"the exception '([^']+)'", worse), "excuses a wait that was right before")
+    # So is a new timeout, even if the judge permits it.
+    timeouts = re.findall(r"returned \(right\) -> timed out \(right, because of '([^']+)'", changes)
+    exceptions |= dict.fromkeys(timeouts, "make a wait time out that returned before")
     assert_intended("waits", exceptions)
     accepted = [f"--accept={exception}" for exception in exceptions]
     compared = run_python([*comparison, *accepted], tmp_path)

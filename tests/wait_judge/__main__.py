@@ -37,7 +37,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--output", type=Path, help="write the verdicts to this file")
     parser.add_argument("--read", type=Path, help="read the verdicts from this file, instead of running seeds")
     parser.add_argument("--compare", type=Path, help="name the seeds that are right in this file, but not now")
-    parser.add_argument("--accept", action="append", default=[], help="an exception that --compare lets pass")
+    parser.add_argument("--accept", action="append", default=[], help="an exception or a timeout that --compare allows")
     return parser.parse_args()
 
 
@@ -87,13 +87,15 @@ def print_counts(results: list[Result]) -> int:
     return wrong + failed
 
 
-def print_changed_outcomes(results: list[Result], earlier: list[Result]) -> int:
+def print_changed_outcomes(results: list[Result], earlier: list[Result], accepted: list[str]) -> int:
     """Print each kind of call whose outcome differs, and count those that returned rightly and now time out."""
 
     def calls(results: list[Result]) -> dict[tuple[Any, ...], Result]:
         return {(r["seed"], r["sockets"], v["step"], v["wait"]): v for r in results for v in r["verdicts"]}
 
     def describe(verdict: Result) -> str:
+        if verdict["kind"] and not verdict["fault"]:
+            return f"{verdict['outcome']} (right, because of {verdict['kind']!r})"
         reason = verdict["exception"] or f"WRONG, {verdict['kind']}"
         return f"{verdict['outcome']} ({reason if verdict['fault'] else 'right'})"
 
@@ -103,7 +105,7 @@ def print_changed_outcomes(results: list[Result], earlier: list[Result]) -> int:
     for key, now in calls(results).items():
         if key in before and before[key]["outcome"] != now["outcome"]:
             seeds[f"{now['wait']}: {describe(before[key])} -> {describe(now)}"].append(key[0])
-            new_timeouts += now["outcome"] == "timed out" and not before[key]["fault"]
+            new_timeouts += now["outcome"] == "timed out" and not before[key]["fault"] and now["kind"] not in accepted
     print_seeds(seeds)
     print(f"{new_timeouts} calls returned rightly in the other run, and now time out")
     return new_timeouts
@@ -134,7 +136,8 @@ def main() -> int:
     bad = print_counts(results)
     if options.compare:
         earlier = read_results(options.compare)
-        bad += print_changed_outcomes(results, earlier) + print_regressions(results, earlier, options.accept)
+        bad += print_changed_outcomes(results, earlier, options.accept)
+        bad += print_regressions(results, earlier, options.accept)
     return int(bad > 0)
 
 

@@ -36,7 +36,7 @@ class Verdict(NamedTuple):
 
     Args:
         fault: "early", "needless" for a timeout or a delay although the promise held, or "" if the call was right.
-        kind: the circumstances of a fault, by which faults are counted.
+        kind: the circumstances of a fault, by which faults are counted, or the reason why a timeout is permitted.
         exception: a key of `EXCEPTIONS` if one applies.
     """
 
@@ -206,7 +206,7 @@ class _Consumed(_Rules):
             if fault := self._compare_with_log(records):
                 return fault
         elif self._may_fail(records):
-            return ()
+            return "", "records that the service never received"
         if all(map(self._never_reads, left)) and self.is_late(self._done_since(records)):
             kind = "skipped records" if left else "all is committed"
             if not left and self.plan.topics_argument:
