@@ -65,6 +65,11 @@ class EpochCache:
         index = bisect_right(self._starts, offset) - 1
         return self._epochs[index] if index >= 0 else NO_LEADER_EPOCH
 
+    def epoch_of_batch(self, base_offset: Offset, last_offset: Offset) -> LeaderEpoch:
+        """Return the epoch of a batch, or -1. The entries begin at the log start offset, which can be inside it."""
+        epoch = self.epoch_of(base_offset)
+        return self.epoch_of(last_offset) if epoch == NO_LEADER_EPOCH else epoch
+
     def end_offset_for(self, epoch: LeaderEpoch, log_end_offset: Offset) -> tuple[LeaderEpoch, Offset]:
         """Return the largest known epoch up to `epoch`, and its exclusive end offset (KIP-279).
 

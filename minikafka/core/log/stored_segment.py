@@ -322,7 +322,7 @@ class StoredSegment(Segment):
         for batch in read_batches_without_crc_check(self._storage, self.name, position, end, part_bytes):
             self._check_batch_offsets(batch, expected, position)
             if batch.last_offset < self._epochs_below:
-                epoch = self._epochs.epoch_of(batch.base_offset)
+                epoch = self._epochs.epoch_of_batch(batch.base_offset, batch.last_offset)
                 if epoch not in (NO_LEADER_EPOCH, batch.leader_epoch):
                     raise DamagedRecords(self.name, position)
             try:

@@ -50,6 +50,12 @@ class SegmentFileBounds(NamedTuple):
         """Return the leader epoch of an offset, or -1 if it is unknown."""
         return self.epochs.epoch_of(offset) if offset < self.epochs_below else NO_LEADER_EPOCH
 
+    def epoch_of_batch(self, batch: Batch) -> LeaderEpoch:
+        """Return the leader epoch that a batch must have, or -1 if it is unknown."""
+        if batch.base_offset >= self.epochs_below:
+            return NO_LEADER_EPOCH
+        return self.epochs.epoch_of_batch(batch.base_offset, batch.last_offset)
+
 
 class FileLocation(NamedTuple):
     """A position between two batches, with the offset there and the epoch of one of them."""
@@ -201,7 +207,7 @@ def _is_plausible_later_batch(batch: Batch, location: FileLocation, expected: Se
         location.offset <= batch.base_offset <= batch.last_offset
         and (expected.limit is None or batch.last_offset < expected.limit)
         and batch.leader_epoch >= location.epoch
-        and expected.epoch_of(batch.base_offset) in (NO_LEADER_EPOCH, batch.leader_epoch)
+        and expected.epoch_of_batch(batch) in (NO_LEADER_EPOCH, batch.leader_epoch)
     )
 
 

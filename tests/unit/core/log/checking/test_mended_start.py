@@ -266,6 +266,19 @@ def test_startup_marks_only_the_batch_with_a_corrupt_leader_epoch_as_damaged(is_
     assert state(disk.log) == before
 
 
+@pytest.mark.parametrize("is_large", [False, True])
+def test_corrupt_epoch_is_found_in_the_batch_that_contains_the_log_start(is_large: bool) -> None:
+    """A follower with an epoch that its leader has never had would stay out of sync."""
+    disk = Disk(is_large=is_large)
+    disk.log.append_as_leader(batch_with(b"v"), 0, now_timestamp_ms=0)
+    disk.log.advance_high_watermark(2)
+    disk.log.advance_log_start(1)
+    disk.stop()
+    disk.flip(FIRST, 15, bit=2)
+    log = disk.verified()
+    assert ([hole.end for hole in log.holes], log.last_epoch) == ([2], 0)
+
+
 @pytest.mark.long
 def test_corrupt_topic_id_or_log_start_file_deletes_no_records() -> None:
     """A start refuses a file that it cannot trust, and names it."""
