@@ -12,7 +12,7 @@ import weakref
 from collections.abc import Iterable
 from contextlib import suppress
 from datetime import timedelta
-from functools import lru_cache
+from functools import cached_property, lru_cache
 
 from minikafka.broker.net.tls.server_context import temporary_directory
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
@@ -121,9 +121,14 @@ class SharedCertificates:
     """
 
     def __init__(self, name: str, data: Path | None) -> None:
-        self._folder = Path(temporary_directory()) / f"minikafka-certificates-{name}"
+        self._name = name
         self._kept = data and data / "certificate-authority.pem"
         self._lock: int | None = None
+
+    @cached_property
+    def _folder(self) -> Path:
+        # A cluster without TLS never opens the certificates, and must start without a folder for temporary files.
+        return Path(temporary_directory()) / f"minikafka-certificates-{self._name}"
 
     def open(self) -> GeneratedCertificates:
         """Return the certificates; make them if no other process has them.

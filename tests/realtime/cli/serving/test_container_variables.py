@@ -242,6 +242,13 @@ def test_tls_error_explains_the_fix_if_no_temporary_directory_is_writable(comman
     assert done.stderr.endswith(": set TMPDIR, or give the container --tmpfs /tmp\n")
 
 
+def test_login_without_tls_needs_no_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("tempfile.tempdir", None)
+    monkeypatch.setattr("tempfile._candidate_tempdir_list", lambda: [str(tmp_path / "missing")])
+    with Cluster(1, data=tmp_path / "data", security="sasl_plaintext", topics=["orders"]) as cluster:
+        assert cluster.produce("orders", b"tea")[0].offset == 0
+
+
 @pytest.mark.filterwarnings("ignore::minikafka.ConfigWarning")
 @pytest.mark.parametrize(
     ("variables", "version", "error"),
