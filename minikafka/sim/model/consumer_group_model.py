@@ -64,6 +64,7 @@ class SeenConsumer:
     Attributes:
         heard_ms: time of its last heartbeat, from which its session timeout counts.
         revoking_ms: when it began to revoke partitions or tasks; None if it is not revoking.
+        refused_ms: time of its first heartbeat in this epoch for which the log accepted no records.
         joined_ms: time of the last JoinGroup of a classic member, or when the model first saw it.
     """
 
@@ -71,6 +72,7 @@ class SeenConsumer:
     heard_ms: int
     revoking_ms: int | None
     joined_ms: int = 0
+    refused_ms: int | None = None
 
 
 @dataclass
@@ -135,6 +137,13 @@ class ConsumerGroupModel:
         elif command.member_epoch >= 0:
             known.heard_ms = now_ms
 
+    def record_refused_writes(self, now_ms: int) -> None:
+        """Store that the log accepts no records for the heartbeats that arrive now."""
+        for seen in self.seen.values():
+            for known in seen.members.values():
+                if known.heard_ms == now_ms and known.refused_ms is None:
+                    known.refused_ms = now_ms
+
     def record_classic_request(self, command: object, now_ms: int) -> None:
         """Store the time of a request of a classic member, if it is in one of these groups."""
         if not isinstance(command, JoinGroup | SyncGroup | Heartbeat):
@@ -187,7 +196,8 @@ def _snapshot_group(
         else:
             heard_ms = now_ms
         joined_ms = heard_ms if known is None else known.joined_ms
-        members[member_id] = SeenConsumer(member, heard_ms, revoking_ms, joined_ms)
+        refused_ms = known.refused_ms if known is not None and known.member.epoch == member.epoch else None
+        members[member_id] = SeenConsumer(member, heard_ms, revoking_ms, joined_ms, refused_ms)
     return ConsumerGroupSnapshot(group.epoch, members, partition_owners(group.members.values()))
 
 

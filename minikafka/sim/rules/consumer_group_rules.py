@@ -240,7 +240,7 @@ def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
             replaced = instance_id is not None and instance_id in group.static_members
             if member_id in group.members or replaced or sender == member_id:
                 continue
-            if _may_remove_classic_member(event, known):
+            if _may_remove_classic_member(event, known) or _may_have_undone_revocation(known, event.now_ms):
                 continue
             silent_ms = event.now_ms - known.heard_ms
             if silent_ms < session_ms and not _is_revocation_overdue(known, event.now_ms):
@@ -264,6 +264,12 @@ def _may_remove_classic_member(event: GroupEvent, seen_member: SeenConsumer) -> 
         return any((leaving.member_id or leaving.group_instance_id) in names for leaving in command.members)
     is_silent = event.now_ms - seen_member.heard_ms >= classic.session_timeout_ms
     return is_silent or event.now_ms - seen_member.joined_ms >= member.rebalance_timeout_ms
+
+
+def _may_have_undone_revocation(seen_member: SeenConsumer, now_ms: int) -> bool:
+    """A failed write undoes the start of a revocation, but its timer goes on running, as in Kafka."""
+    refused_ms = seen_member.refused_ms
+    return refused_ms is not None and now_ms - refused_ms >= seen_member.member.rebalance_timeout_ms
 
 
 def _is_revocation_overdue(seen_member: SeenConsumer, now_ms: int, grace_ms: int = 0) -> bool:

@@ -387,6 +387,7 @@ class InvariantObserver:
         leader = groups.partition.leader
         if leader is not None and len(leader.isr) < min_isr(leader):
             offsets.refused_ms = now_ms
+            offsets.consumers.record_refused_writes(now_ms)
         self._run_checks(
             "coordinated",
             GroupEvent(

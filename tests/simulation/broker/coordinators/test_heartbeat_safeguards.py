@@ -96,3 +96,19 @@ async def test_leave_is_delayed_only_with_an_unconfirmed_assignment(s: sim.Simul
 @pytest.mark.parametrize("name", ["heartbeat.interval.ms", "min.heartbeat.interval.ms"])
 def test_safeguards_are_off_if_the_user_chooses_the_interval(name: str) -> None:
     assert HEARTBEAT_SAFEGUARDS not in faster_timing_defaults({f"group.consumer.{name}": 5_000})
+
+
+@sim.test(seeds=1, topics=TOPICS, controllers=1, config={"min.insync.replicas": 3})
+async def test_revocation_that_a_failed_write_has_undone_still_times_out(s: sim.Simulation) -> None:
+    """Kafka does not undo the timer either, so the rule G6 must allow this removal."""
+    member = await confirm(s, await join(s, "first"))
+    follower = s.cluster.group("g").coordinator % 3 + 1
+    await s.cluster.stop(follower)
+    refused = await beat(s, "first", member.member_epoch, subscribed_topic_names=["other"])
+    assert refused.error_code == ErrorCode.COORDINATOR_NOT_AVAILABLE
+    await s.cluster.restart(follower)
+    for _ in range(59):
+        assert not (await beat(s, "first", member.member_epoch)).error_code
+        await asyncio.sleep(1)
+    await asyncio.sleep(2)
+    assert (await beat(s, "first", member.member_epoch)).error_code == ErrorCode.UNKNOWN_MEMBER_ID
