@@ -123,7 +123,7 @@ class InputSplitter:
         for line in lines:
             try:
                 _check_json(line)
-            except (ValueError, RecursionError):
+            except (msgspec.DecodeError, ValueError, RecursionError):
                 if line.strip():
                     break
             else:

@@ -119,7 +119,7 @@ def looks_like_record(entry: bytes) -> bool:
 
 
 def _read_field_names(entry: bytes) -> Set[str]:
-    with suppress(ValueError, RecursionError):
+    with suppress(msgspec.DecodeError, ValueError, RecursionError):
         return _decode_names(entry).keys()
     return set()
 

@@ -57,7 +57,7 @@ def _topic_id(cluster: AsyncCluster, topic: str) -> str:
 
 
 def _read_hashes(path: Path) -> dict[str, list[str]]:
-    with suppress(OSError, ValueError):
+    with suppress(OSError, msgspec.DecodeError, UnicodeError):
         return msgspec.json.decode(path.read_bytes(), type=dict[str, list[str]])
     return {}
 

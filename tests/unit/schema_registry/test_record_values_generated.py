@@ -170,7 +170,10 @@ def draw_message(random: Random, descriptor: Any, depth: int) -> Any:
                 message[field.name] = {random.choice(TEXTS): draw_field(random, field.message_type.fields[1], depth)}
             else:
                 item = draw_field(random, field, depth)
-                message[field.name] = [item] if field.is_repeated else item
+                is_repeated = (
+                    field.is_repeated if hasattr(field, "is_repeated") else field.label == field.LABEL_REPEATED
+                )
+                message[field.name] = [item] if is_repeated else item
     return message
 
 
