@@ -8,7 +8,7 @@ from __future__ import annotations
 import io
 import json
 import os
-from base64 import b64encode
+from base64 import urlsafe_b64encode
 from collections.abc import Callable
 from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
@@ -158,7 +158,11 @@ def draw_message(random: Random, descriptor: Any, depth: int) -> Any:
     if descriptor.name == "Decimal":  # as Confluent's libraries fill it
         number = random.choice([0, 5, 12594, -random.getrandbits(80)])
         raw = number.to_bytes(max(number, ~number).bit_length() // 8 + 1, signed=True)
-        return {"value": b64encode(raw).decode(), "precision": len(str(abs(number))), "scale": random.randint(-2, 9)}
+        return {
+            "value": urlsafe_b64encode(raw).decode(),
+            "precision": len(str(abs(number))),
+            "scale": random.randint(-2, 9),
+        }
     if descriptor.name == "Timestamp":
         return f"2030-01-02T03:04:05.{random.randrange(10**9):09}Z"
     if descriptor.name == "Int64Value":
@@ -188,7 +192,7 @@ def draw_field(random: Random, field: Any, depth: int) -> Any:
         field.TYPE_DOUBLE: draw_double(random),
         field.TYPE_BOOL: random.random() < 0.5,
         field.TYPE_STRING: random.choice(TEXTS),
-        field.TYPE_BYTES: b64encode(draw_bytes(random)).decode(),
+        field.TYPE_BYTES: urlsafe_b64encode(draw_bytes(random)).decode(),
         field.TYPE_ENUM: random.randrange(3),
     }[field.type]
 
