@@ -73,7 +73,7 @@ class Asker:
         self._try("POST", "/v1/network/heal")
         for broker in self.up.ask("/v1/brokers")["brokers"]:
             if broker["state"] != "up":
-                act = "start" if broker["state"] == "down" else "resume"
+                act = "restart" if broker["state"] == "down" else "resume"
                 self._try("POST", f"/v1/brokers/{broker['id']}/{act}")
         self._try("POST", "/v1/topics", {"name": "orders", "replication_factor": 3})
         for topic in self.up.ask("/v1/topics")["topics"][20:]:
