@@ -34,12 +34,10 @@ DJANGO = (
 )
 COMMANDS = {
     ("invoices.py",): ("minikafka check --episode kill-after-commit -- python invoices.py", 1, "\nLost: "),
-    ("coming_from_other_tools_96.py",): ("pytest coming_from_other_tools_96.py", 0, " 1 passed"),
-    ("coming_from_other_tools_156.py",): ("pytest coming_from_other_tools_156.py", 0, " 1 passed"),
-    ("stored_data_145.py",): ("python stored_data_145.py && echo imported", 0, "imported"),
+    ("coming_from_other_tools_95.py",): ("pytest coming_from_other_tools_95.py", 0, " 1 passed"),
+    ("coming_from_other_tools_155.py",): ("pytest coming_from_other_tools_155.py", 0, " 1 passed"),
+    ("stored_data_157.py",): ("python stored_data_157.py && echo imported", 0, "imported"),
     ("settings.py", "test_shop.py"): (f"python -m pytest {DJANGO} test_shop.py", 0, " 1 passed"),
-    # It needs a session of its own, because the module fixture of another page leaves the same topic behind.
-    ("fixtures_121.py",): ("pytest fixtures_121.py", 0, " 2 passed"),
 }
 """By the files that it runs: a command, its exit code, and a part of its output."""
 
