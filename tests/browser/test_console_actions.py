@@ -233,7 +233,9 @@ def test_request_without_a_response_is_shown_as_waiting_and_times_out(page: Any,
     assert len(held) == 1
 
 
-def test_seven_open_tabs_block_no_action_and_a_click_reconnects_a_tab(page: Any, kafka: Cluster, up: Up) -> None:
+def test_console_actions_work_with_seven_tabs_open_and_a_click_reconnects_a_tab(
+    page: Any, kafka: Cluster, up: Up
+) -> None:
     opened(page, up)
     others = [page.context.new_page() for _ in range(6)]
     for other in others:

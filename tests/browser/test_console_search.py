@@ -176,7 +176,7 @@ def test_follow_repeats_a_failed_request(page: Any, kafka: Cluster, up: Up) -> N
     assert "NOT CONNECTED" not in page.text_content("#read-about")
 
 
-def test_search_counts_all_matches_although_the_list_holds_fewer(
+def test_record_search_counts_all_matches_although_it_displays_only_some(
     page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]
 ) -> None:
     """Each record counts once, also if more arrive while a burst is read."""

@@ -242,7 +242,9 @@ def test_tls_error_explains_the_fix_if_no_temporary_directory_is_writable(comman
     assert done.stderr.endswith(": set TMPDIR, or give the container --tmpfs /tmp\n")
 
 
-def test_login_without_tls_needs_no_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sasl_plaintext_cluster_with_a_data_folder_starts_without_a_temporary_directory(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr("tempfile.tempdir", None)
     monkeypatch.setattr("tempfile._candidate_tempdir_list", lambda: [str(tmp_path / "missing")])
     with Cluster(1, data=tmp_path / "data", security="sasl_plaintext", topics=["orders"]) as cluster:

@@ -71,12 +71,12 @@ def test_whole_text_matches_as_in_java_also_if_the_pattern_needs_backtracking(pa
         (r"(?iu)\w", "é", False),
     ],
 )
-def test_flag_u_ignores_case_beyond_ascii_and_leaves_the_classes_alone(pattern, text, is_match):
+def test_java_flag_u_ignores_unicode_case_but_word_characters_stay_ascii(pattern, text, is_match):
     assert JavaPattern(pattern).matches(text) == is_match
 
 
 @pytest.mark.parametrize("pattern", ["[a-z&&[^b]]++", "(?iu)a++", r"(\p{Alpha})\1"])
-def test_valid_pattern_that_cannot_be_matched_is_refused_with_the_reason(pattern):
+def test_valid_java_pattern_with_an_unsupported_construct_is_refused_with_the_reason(pattern):
     with pytest.raises(UnsupportedPattern, match="constructs that only Java has"):
         JavaPattern(pattern).matches("a")
 

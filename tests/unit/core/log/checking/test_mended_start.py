@@ -267,7 +267,7 @@ def test_startup_marks_only_the_batch_with_a_corrupt_leader_epoch_as_damaged(is_
 
 
 @pytest.mark.parametrize("is_large", [False, True])
-def test_corrupt_epoch_is_found_in_the_batch_that_contains_the_log_start(is_large: bool) -> None:
+def test_corrupt_leader_epoch_is_detected_in_the_batch_that_contains_the_log_start_offset(is_large: bool) -> None:
     """A follower with an epoch that its leader has never had would stay out of sync."""
     disk = Disk(is_large=is_large)
     disk.log.append_as_leader(batch_with(b"v"), 0, now_timestamp_ms=0)
