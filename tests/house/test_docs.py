@@ -7,13 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.house.markdown import anchors, code_blocks, documents, headings, links, named_paths
+from tests.house.markdown import anchors, code_blocks, documents, headings, links, named_paths, prose
 from tests.house.tree import ROOT, Rule, modules, plant
 
 DESIGN_HEADINGS = ["Context", "Options", "Decision", "Cost"]
 DESIGN_LINES_MAX = 150
 README_WORDS_MAX = 850
-START_AND_GUIDES_WORDS_MAX = 15_000
+GUIDE_WORDS_MAX = 1_200
+"""The prose of one page. Examples do not count, so that no sentence is squeezed to make room for one."""
 MARKER = re.compile(r"DIVERGENCE\(([\w-]+)\)")
 ENTRY = re.compile(r'^\| <a id="([\w-]+)"></a>`\1` \|', re.MULTILINE)
 """The first cell of a divergence's row, with its anchor and its name."""
@@ -120,9 +121,11 @@ def test_readme_is_short() -> None:
     assert len((ROOT / "README.md").read_text("utf-8").split()) <= README_WORDS_MAX
 
 
-def test_start_and_guides_are_short() -> None:
+def test_each_guide_is_short() -> None:
     pages = [*ROOT.glob("docs/start/*.md"), *ROOT.glob("docs/guides/*.md")]
-    assert 0 < sum(len(page.read_text("utf-8").split()) for page in pages) <= START_AND_GUIDES_WORDS_MAX
+    words = {page.name: len(prose(page.read_text("utf-8")).split()) for page in pages}
+    assert words
+    assert {name: count for name, count in words.items() if count > GUIDE_WORDS_MAX} == {}
 
 
 def test_changelog_has_an_unreleased_section() -> None:
