@@ -8,9 +8,9 @@ from typing import Annotated, Any
 
 from minikafka.cluster.internals import brokers_of, waits_of
 from minikafka.cluster.missed.missed_range import MissReason
+from minikafka.cluster.reports.missed_report import total_misses
 from minikafka.cluster.waits.group_misses import find_misses
 from minikafka.cluster.waits.missed_records import find_misses_of_existing_group
-from minikafka.cluster.waits.missed_report import total_misses
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import Count, Fields, Id, Name, openapi_description
 

@@ -66,7 +66,7 @@ def _states_before_kill(error: BaseException | None) -> dict[int, str]:
 
 def _without_state_in_error(states: list[str], report: pytest.TestReport) -> list[str]:
     """Shorten the state of the cluster whose wait has timed out to what the error does not show."""
-    from minikafka.cluster.waits.summary import without_shown_lines
+    from minikafka.cluster.reports.summary import without_shown_lines
 
     error = report.longreprtext
     if "TimeoutError: timed out after" not in error or not states:
@@ -82,7 +82,7 @@ def _without_state_in_error(states: list[str], report: pytest.TestReport) -> lis
 def _describe_clients_of_earlier_tests() -> str:
     """Name them, because an application that keeps its client still writes to the first test's cluster."""
     from minikafka.cluster.lingering import lingering_clusters
-    from minikafka.cluster.waits.summary import truncate_lines
+    from minikafka.cluster.reports.summary import truncate_lines
     from minikafka.core.base.words import escape_control_characters
 
     lines = [
@@ -102,7 +102,7 @@ def _describe_seed(cluster: Any) -> str:
 
 
 def _describe_cluster(cluster: Any) -> str:
-    from minikafka.cluster.waits.summary import failure_report
+    from minikafka.cluster.reports.summary import failure_report
 
     try:
         return (

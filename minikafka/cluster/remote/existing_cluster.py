@@ -36,6 +36,7 @@ from minikafka.cluster.remote.remote_catch_up import CATCH_UP_S, RemoteCatchUp
 from minikafka.cluster.remote.remote_groups import SETTLE_S, SeenSubscriptions, SettlingGroup
 from minikafka.cluster.remote.remote_overview import read_overview, read_quorum
 from minikafka.cluster.remote.remote_reader import RemoteReader
+from minikafka.cluster.reports.summary import format_cluster_summary
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.security.client_settings import ClientLibrary, ConnectionDetails, client_settings
@@ -55,7 +56,6 @@ from minikafka.cluster.waits.conditions import (
 from minikafka.cluster.waits.consumption import Consumption
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, records_condition
-from minikafka.cluster.waits.summary import format_cluster_summary
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import format_config_value

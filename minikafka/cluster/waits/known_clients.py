@@ -27,7 +27,6 @@ from minikafka.core.groups.state.classic_group import CONSUMER_PROTOCOL_TYPE, su
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-    from minikafka.cluster.waits.connection_activity import ConnectionActivity
     from minikafka.core.groups.state.consumer_group import ConsumerGroup
 
 RECONNECT_MS = 5_000
@@ -75,7 +74,7 @@ class KnownClients:
     def presence(self, group: Group, member: GroupMember) -> Presence:
         """Return whether a member of a group is still there."""
         known = self.history.members_of(group.name).get(member.member_id)
-        own = None if known is None else self._records.get(known.connection)
+        own = None if known is None else self.records.get(known.connection)
         is_in_process = known is not None and not known.connection
         is_open = own is not None and own.state != "closed"
         if is_in_process or is_open or self._is_cut_off(member, group.coordinator, own):
@@ -135,7 +134,7 @@ class KnownClients:
 
     def is_open(self, connection: int) -> bool:
         """Return True if the brokers still have the connection with this id."""
-        record = self._records.get(connection)
+        record = self.records.get(connection)
         return record is not None and record.state != "closed"
 
     def runner_of(self, name: str) -> GroupCoordinatorRunner | None:
@@ -232,7 +231,7 @@ class KnownClients:
         """
         return [
             fetch
-            for fetch in self._fetches.get(partition, ())
+            for fetch in self.fetches.get(partition, ())
             if fetch.is_waiting
             or fetch.at_ms >= called_ms
             or self._working_until_ms.get((fetch.client_id, partition.topic), -inf) >= called_ms
@@ -246,7 +245,7 @@ class KnownClients:
         """
         working: dict[tuple[str, str], float] = {}
         topics_by_connection: defaultdict[tuple[int, str], set[str]] = defaultdict(set)
-        for fetch in chain(*self._fetches.values()):
+        for fetch in chain(*self.fetches.values()):
             key = fetch.client_id, fetch.partition.topic
             working[key] = max(self._end_of_work_ms(fetch), working.get(key, -inf))
             topics_by_connection[fetch.connection, fetch.client_id].add(fetch.partition.topic)
@@ -282,7 +281,7 @@ class KnownClients:
         return self._committed[name].get(partition, 0)
 
     @cached_property
-    def _fetches(self) -> Mapping[TopicPartition, list[PartitionFetch]]:
+    def fetches(self) -> Mapping[TopicPartition, list[PartitionFetch]]:
         """The last fetch of each partition on each open connection."""
         image = self._view.commits.newest_image()
         fetches = defaultdict(list)
@@ -312,35 +311,13 @@ class KnownClients:
     # --- connections -------------------------------------------------------------------------
 
     @cached_property
-    def clients(self) -> list[list[ConnectionActivity]]:
-        """The connections of each client, with what they did. This decodes all recorded requests."""
-        from minikafka.broker.requests.request_log import RequestLog
-        from minikafka.cluster.waits.connection_activity import ActivityReader, Membership, connections_by_client
-
-        image = self._view.commits.newest_image()
-        topic_names = {} if image is None else image.topic_names
-        journal = self._brokers.traffic.journal
-        reader = ActivityReader(self._records.values(), topic_names, is_complete=journal.is_complete)
-        # The journal lacks the requests that wait for a response, and those that it has dropped.
-        for key, member in self.history.members().items():
-            if member.connection in self._records:
-                membership = Membership(was_accepted=bool(member.topics))
-                reader.connection(member.connection, member.client_id).memberships[key] = membership
-        for request in RequestLog(journal, topic_names.get):
-            reader.read(request)
-        recent = (each.last_fetches(topic_names) for each in self._brokers.traffic.fetches.recent_readers)
-        for fetch in chain(*self._fetches.values(), *recent):
-            if fetch.connection in self._records:
-                reader.connection(fetch.connection, fetch.client_id).add_waiting_fetch(fetch.partition)
-        return connections_by_client(reader.connections())
-
-    @cached_property
-    def _records(self) -> Mapping[int, ConnectionRecord]:
+    def records(self) -> Mapping[int, ConnectionRecord]:
+        """The connections by their ids."""
         return {record.id: record for record in self._brokers.connections.records(ending_as_closed=True)}
 
     @cached_property
     def _records_by_client_id(self) -> Mapping[str | None, list[ConnectionRecord]]:
         records = defaultdict(list)
-        for record in self._records.values():
+        for record in self.records.values():
             records[record.client_id].append(record)
         return records

@@ -1,14 +1,17 @@
-"""The last records of a topic, for the message of a wait for records that has timed out."""
+"""The last records and deletions of a topic, for the message of a wait for records that has timed out."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from math import ceil
 
+from minikafka.broker.event_text import describe_merged, join_deletions, merge_events
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.log_source import LogSource, ReadableRange
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.events import Event, RetentionApplied, TopicAdded
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import escape_control_characters
 
@@ -23,6 +26,18 @@ _VALUE_CHARACTERS_MAX = 2_000
 _FIELD_CHARACTERS_MAX = 300
 """The limit for a key, and for the name and the value of a header."""
 _HEADERS_MAX = 20
+_DELETIONS_MAX = 2
+
+
+def describe_deletions(events: Iterable[Event], topic: str) -> list[str]:
+    """Return the latest deletions by retention in a topic, without those in a former topic of its name."""
+    deletions: list[Event] = []
+    for event in events:
+        if event.topic == topic and isinstance(event, TopicAdded):
+            deletions.clear()
+        elif event.topic == topic and isinstance(event, RetentionApplied):
+            deletions.append(event)
+    return [describe_merged(line) for line in merge_events(join_deletions(deletions))[-_DELETIONS_MAX:]]
 
 
 def describe_last_records(source: LogSource, topic: str) -> list[str]:

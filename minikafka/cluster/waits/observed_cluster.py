@@ -7,7 +7,6 @@ from functools import cache
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.overview import Overview
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.observe import unknown_topic_error
 from minikafka.cluster.views.replica_reading import CommittedLog
@@ -22,23 +21,20 @@ from minikafka.cluster.waits.conditions import (
 from minikafka.cluster.waits.consumption import GroupWork
 from minikafka.cluster.waits.group_view import (
     Group,
-    describe_negative_lag,
     read_group,
     read_groups_of_coordinator,
 )
 from minikafka.cluster.waits.group_work import GroupWorkReader
 from minikafka.cluster.waits.known_clients import KnownClients, Presence
+from minikafka.cluster.waits.last_records import describe_deletions
 from minikafka.cluster.waits.local_groups import LocalGroups
-from minikafka.cluster.waits.log_progress import RecordCounter, RecordFinder
+from minikafka.cluster.waits.log_progress import RecordFinder
 from minikafka.cluster.waits.log_source import LogChunk, ReadableRange
-from minikafka.cluster.waits.summary import Cause, format_cluster_summary
-from minikafka.cluster.waits.unreadable_records import UnreadableCounter
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
-from minikafka.core.base.words import escape_control_characters, format_count, format_member
+from minikafka.core.base.words import format_count, format_member
 from minikafka.core.log.partition_log import PartitionLog
 
-_MEMBER_CAUSES_MAX = 2
 _NOT_READING = "Let the consumer poll during the wait, and give one that starts slowly a longer timeout"
 
 
@@ -61,7 +57,7 @@ class ObservedCluster:
             KafkaError: a coordinator with groups is not running.
         """
         if coordinator is None:
-            self._require_coordinators_of_all_groups()
+            self.require_coordinators_of_all_groups()
         else:
             self._view.node(coordinator)
         source = LocalGroups(self._logs)
@@ -69,7 +65,8 @@ class ObservedCluster:
         groups = [group for broker in brokers for group in read_groups_of_coordinator(source, broker, members=members)]
         return sorted(groups, key=lambda group: group.name)
 
-    def _require_coordinators_of_all_groups(self) -> None:
+    def require_coordinators_of_all_groups(self) -> None:
+        """Raise KafkaError if a coordinator that may have groups is not running."""
         if OFFSETS_TOPIC not in self._view.image().topics:
             return
         for number, log in enumerate(self._logs.of_partitions(OFFSETS_TOPIC)):
@@ -90,36 +87,6 @@ class ObservedCluster:
         if group.coordinator is None or group.state == "Dead" or group.kind == "share":
             return GroupWork(group)
         return GroupWorkReader(self._brokers, KnownClients(self._brokers), group).work(topics)
-
-    def summary(self, state: Overview, clients: KnownClients) -> list[str]:
-        """Return each `Cause` among the members and offsets of the groups, and then the topics and groups as text."""
-        from minikafka.cluster.waits.member_report import MemberReport
-
-        causes: list[str] = []
-
-        def describe_members(group: Group) -> list[str]:
-            lines = MemberReport(self._brokers, clients, group).lines()
-            while lines and isinstance(lines[0], Cause) and len(causes) < _MEMBER_CAUSES_MAX:
-                causes.append(Cause(escape_control_characters(f"group {group.name}: {lines.pop(0)}")))
-            return lines
-
-        groups: list[Group] = []
-        problem = None
-        for broker in sorted(self._view.nodes):
-            try:
-                groups += [
-                    GroupWorkReader(self._brokers, clients, group).group_with_all_partitions()
-                    for group in self.groups(broker, members=True)
-                ]
-                self._require_coordinators_of_all_groups()
-            except KafkaError as error:
-                problem = error
-        beyond = list(filter(None, map(describe_negative_lag, groups)))
-        causes += [Cause(escape_control_characters(line)) for line in beyond[:_MEMBER_CAUSES_MAX]]
-        text = format_cluster_summary(
-            state, groups, RecordCounter(self), problem, UnreadableCounter(self._logs), describe_members
-        )
-        return [*causes, text]
 
     def reason_group_unready(self, name: str, members: int, called_ms: int) -> str | None:
         """Return None if a group is stable with this many members, which have all read since a steady time."""
@@ -166,8 +133,6 @@ class ObservedCluster:
 
     def describe_deletions(self, topic: str) -> list[str]:
         """Return a few lines about the records of a topic that retention has deleted."""
-        from minikafka.cluster.waits.likely_causes import describe_deletions
-
         return describe_deletions(tuple(self._brokers.events.events), topic)
 
     def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:

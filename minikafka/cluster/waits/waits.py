@@ -14,7 +14,6 @@ from minikafka.cluster.polling import (
     ConditionPoller,
     Countdown,
     default_wait_timeout_s,
-    lines_or_error,
 )
 from minikafka.cluster.waits.catch_up import CatchUp
 from minikafka.cluster.waits.conditions import (
@@ -26,7 +25,6 @@ from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.unpatched import asyncio
 
 if TYPE_CHECKING:
-    from minikafka.cluster.overview import Overview
     from minikafka.cluster.views.partition_state import MaybeNone, Record
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
@@ -46,11 +44,11 @@ class Waits:
     if a service has failed.
     """
 
-    def __init__(self, brokers: Brokers, overview: Callable[[], Overview]) -> None:
+    def __init__(self, brokers: Brokers, summary: Callable[[], str]) -> None:
         self._brokers = brokers
         self._view = brokers.view
         self._changes = brokers.changes
-        self._overview = overview
+        self._summary = summary
         self.catch_up = CatchUp(brokers)
         self.find_failure = partial(first_failure, brokers)
 
@@ -85,34 +83,6 @@ class Waits:
         """
         return self.observed.groups(coordinator, members=members)
 
-    def summary(self) -> str:
-        """Return the topics, groups, clients and latest events as text, in a few lines.
-
-        Lines that name a likely cause of a failure come first: a call that has blocked the brokers'
-        event loop, a member that holds up its group, lost records, an ISR below `min.insync.replicas`,
-        a failed login or request, expired offsets, or skipped records. Internal
-        topics are included if they have a problem. Failed waits show this text.
-
-        Each line about a client says whether it is still connected. Clients with the same
-        `client.id` are told apart by their member id or producer id. A Fetch has neither, so the
-        reading of a consumer appears under the ids of its `connections`, with the offset at which
-        each began. For a member that is disconnected or holds up a rebalance, it gives the time
-        until the coordinator removes it. A group's lag includes all topics that
-        `wait_consumed` waits for. The wording is for people, and may change in any release.
-        """
-        from minikafka.cluster.waits.explanation import explain_activity
-        from minikafka.cluster.waits.known_clients import KnownClients
-        from minikafka.cluster.waits.summary import Cause
-
-        overview = self._overview()
-        clients = KnownClients(self._brokers)
-        lines = lines_or_error("topics and groups", lambda: self.observed.summary(overview, clients))
-        lines += explain_activity(self._brokers, clients)
-        state = "\n".join(sorted(lines, key=lambda line: not isinstance(line, Cause)))
-        watch = self._brokers.watch
-        blocked = None if watch is None else watch.describe_longest_blocking_call()
-        return state if blocked is None else f"{blocked}\n{state}"
-
     async def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true.
 
@@ -138,7 +108,7 @@ class Waits:
     async def wait_for_step(self, is_done: Callable[[], object], problem: str, timeout: float | None = None) -> None:
         """Wait for a step of one of the cluster's own methods; a TimeoutError states `problem`."""
         await self._changes.wait_until(
-            lambda: None if is_done() else problem, self.seconds(timeout), self.summary, self._brokers.hosting.time
+            lambda: None if is_done() else problem, self.seconds(timeout), self._summary, self._brokers.hosting.time
         )
 
     async def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
@@ -341,5 +311,5 @@ class Waits:
 
     async def _wait_for(self, condition: AsyncCondition, timeout: float | None, rest_min_s: float = 0.0) -> None:
         await self._changes.wait_until(
-            condition, self.seconds(timeout), self.summary, self._brokers.hosting.time, rest_min_s, self.find_failure
+            condition, self.seconds(timeout), self._summary, self._brokers.hosting.time, rest_min_s, self.find_failure
         )

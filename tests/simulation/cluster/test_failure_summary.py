@@ -7,8 +7,8 @@ import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 
 from minikafka import FaultRule, sim
-from minikafka.cluster.waits import explanation
-from minikafka.cluster.waits.summary import failure_report
+from minikafka.cluster.reports import explanation
+from minikafka.cluster.reports.summary import failure_report
 
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 simulated = sim.test(seeds=1, controllers=1, topics={"orders": 1}, config=CONFIG)

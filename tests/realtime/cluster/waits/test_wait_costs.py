@@ -10,8 +10,10 @@ import pytest
 from aiokafka import AIOKafkaProducer
 
 from minikafka import AsyncCluster, KafkaError
+from minikafka.cluster.internals import waits_of
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.remote.remote_reader import RemoteReader
+from minikafka.cluster.sync import async_cluster_and_thread_of
 from minikafka.cluster.waits import log_progress
 from minikafka.cluster.waits.observed_cluster import ObservedCluster
 from minikafka.cluster.waits.waits import Waits
@@ -98,8 +100,8 @@ def test_wait_consumed_reads_only_unconsumed_records_and_each_only_once(kafka, o
     for number in range(20):
         kafka.produce("orders", number)
     commit_offset(kafka, "billing", "orders", 18)
-    for owner in (Waits, ExistingCluster):
-        monkeypatch.setattr(owner, "summary", lambda _: "")
+    monkeypatch.setattr(waits_of(async_cluster_and_thread_of(kafka)[0]), "_summary", str)
+    monkeypatch.setattr(ExistingCluster, "summary", lambda _: "")
     with pytest.raises(TimeoutError, match="orders-0 at 18 of 20"):
         observer.wait_consumed("billing", timeout=0.15)
     assert reads == Counter([18, 19])

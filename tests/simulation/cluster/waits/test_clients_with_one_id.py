@@ -9,8 +9,8 @@ from aiokafka.errors import InconsistentGroupProtocolError
 
 from minikafka import FaultRule, sim
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.waits import explanation, member_report
-from minikafka.cluster.waits.summary import failure_report
+from minikafka.cluster.reports import explanation, member_report
+from minikafka.cluster.reports.summary import failure_report
 from minikafka.core.wire.versions import ApiKey
 
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}

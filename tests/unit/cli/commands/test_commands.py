@@ -55,5 +55,10 @@ def test_up_is_ready_before_it_loads_the_code_for_groups(tmp_path: Path) -> None
     """
     done = subprocess.run([sys.executable, "-c", code], cwd=tmp_path, capture_output=True, text=True, check=True)
     assert done.stderr.startswith("bootstrap.servers=")
-    later = ("core.groups.group_coordinator", "broker.reads.read_ledger", "cluster.waits.summary", "harness.passwords")
+    later = (
+        "core.groups.group_coordinator",
+        "broker.reads.read_ledger",
+        "cluster.reports.summary",
+        "harness.passwords",
+    )
     assert not {f"minikafka.{name}" for name in later} & set(done.stderr.split())

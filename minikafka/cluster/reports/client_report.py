@@ -10,9 +10,9 @@ from minikafka.broker.net.connection_log import was_closed_by_client
 from minikafka.broker.requests.member_history import MemberKey
 from minikafka.broker.requests.request_log import RecordedRequest
 from minikafka.cluster.local_requests import CLIENT_ID
-from minikafka.cluster.waits.connection_activity import ConnectionActivity, Membership, Reading
-from minikafka.cluster.waits.group_starts import GroupStart
-from minikafka.cluster.waits.summary import Cause
+from minikafka.cluster.reports.connection_activity import ConnectionActivity, Membership, Reading
+from minikafka.cluster.reports.group_starts import GroupStart
+from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, name_some, short_member_id

@@ -13,10 +13,10 @@ from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
 from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.cluster.overview import Overview, TopicState
 from minikafka.cluster.polling import lines_or_error
+from minikafka.cluster.reports.unreadable_records import UnreadableRecords
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.log_progress import RecordCount
-from minikafka.cluster.waits.unreadable_records import UnreadableRecords
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.words import escape_control_characters, format_member
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from minikafka.broker.event_text import describe_merged, join_deletions, merge_events
+from minikafka.broker.event_text import describe_merged, merge_events
 from minikafka.cluster.losses.cluster_losses import ClusterLosses
-from minikafka.cluster.waits.connection_activity import ConnectionActivity
-from minikafka.cluster.waits.group_starts import GroupStart
-from minikafka.cluster.waits.summary import Cause
-from minikafka.core.base.events import Event, OffsetsExpired, RetentionApplied, TopicAdded, TransactionalIdExpired
+from minikafka.cluster.reports.connection_activity import ConnectionActivity
+from minikafka.cluster.reports.group_starts import GroupStart
+from minikafka.cluster.reports.summary import Cause
+from minikafka.core.base.events import Event, OffsetsExpired, TransactionalIdExpired
 from minikafka.core.base.words import format_count, name_some
 from minikafka.core.metadata.elections import unclean_election_records
 from minikafka.core.metadata.image import MetadataImage
@@ -32,17 +32,6 @@ def describe_losses(losses: ClusterLosses) -> list[str]:
         total = format_count(sum(event.count for event in events), "record")
         shown.append(Cause(f"in all, {total} of {name_some(sorted({str(event.topic) for event in events}))} are lost"))
     return shown
-
-
-def describe_deletions(events: Iterable[Event], topic: str) -> list[str]:
-    """Return the latest deletions by retention in a topic, without those in a former topic of its name."""
-    deletions: list[Event] = []
-    for event in events:
-        if event.topic == topic and isinstance(event, TopicAdded):
-            deletions.clear()
-        elif event.topic == topic and isinstance(event, RetentionApplied):
-            deletions.append(event)
-    return [describe_merged(line) for line in merge_events(join_deletions(deletions))[-_LINES_MAX:]]
 
 
 def describe_delayed_elections(image: MetadataImage) -> list[str]:

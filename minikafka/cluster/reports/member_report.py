@@ -6,9 +6,9 @@ from collections.abc import Container, Iterator
 from math import ceil
 
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.reports.summary import Cause, describe_assignment
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.known_clients import KnownClients, Presence
-from minikafka.cluster.waits.summary import Cause, describe_assignment
 from minikafka.core.base.words import format_member, name_some
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.state.classic_group import GroupState

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import chain
 
-from minikafka.cluster.waits.connection_activity import ConnectionActivity, OffsetLookup, Reading
-from minikafka.cluster.waits.summary import Cause
+from minikafka.cluster.reports.connection_activity import ConnectionActivity, OffsetLookup, Reading
+from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import name_some
 

@@ -3,27 +3,34 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from itertools import dropwhile
+from itertools import chain, dropwhile
 
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.event_text import format_timeline, join_deletions, merge_events
+from minikafka.broker.requests.request_log import RequestLog
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.polling import lines_or_error
-from minikafka.cluster.waits.client_report import ClientReport
-from minikafka.cluster.waits.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
-from minikafka.cluster.waits.group_view import list_groups
-from minikafka.cluster.waits.known_clients import KnownClients
-from minikafka.cluster.waits.likely_causes import (
+from minikafka.cluster.reports.client_report import ClientReport
+from minikafka.cluster.reports.connection_activity import (
+    ActivityReader,
+    ConnectionActivity,
+    Membership,
+    connections_by_client,
+)
+from minikafka.cluster.reports.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
+from minikafka.cluster.reports.likely_causes import (
     describe_delayed_elections,
     describe_expiries,
     describe_failed_logins,
     describe_losses,
     describe_short_isrs,
 )
+from minikafka.cluster.reports.missed_report import describe_missed_records
+from minikafka.cluster.reports.repeated_delivery import describe_repeated_deliveries
+from minikafka.cluster.reports.summary import EVENTS_HEADING, Cause, truncate_lines
+from minikafka.cluster.waits.group_view import list_groups
+from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.local_groups import LocalGroups
-from minikafka.cluster.waits.missed_report import describe_missed_records
-from minikafka.cluster.waits.repeated_delivery import describe_repeated_deliveries
-from minikafka.cluster.waits.summary import EVENTS_HEADING, Cause, truncate_lines
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted, RecordsLost
 from minikafka.core.base.words import escape_control_characters, format_count
@@ -67,8 +74,28 @@ def _group_names(brokers: Brokers) -> list[str]:
     return sorted(names)
 
 
+def _read_clients(brokers: Brokers, clients: KnownClients) -> list[list[ConnectionActivity]]:
+    image = brokers.view.commits.newest_image()
+    topic_names = {} if image is None else image.topic_names
+    journal = brokers.traffic.journal
+    reader = ActivityReader(clients.records.values(), topic_names, is_complete=journal.is_complete)
+    # The journal lacks the requests that wait for a response, and those that it has dropped.
+    for key, member in clients.history.members().items():
+        if member.connection in clients.records:
+            membership = Membership(was_accepted=bool(member.topics))
+            reader.connection(member.connection, member.client_id).memberships[key] = membership
+    for request in RequestLog(journal, topic_names.get):
+        reader.read(request)
+    recent = (each.last_fetches(topic_names) for each in brokers.traffic.fetches.recent_readers)
+    for fetch in chain(*clients.fetches.values(), *recent):
+        if fetch.connection in clients.records:
+            reader.connection(fetch.connection, fetch.client_id).add_waiting_fetch(fetch.partition)
+    return connections_by_client(reader.connections())
+
+
 def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
-    connections = [connection for client in clients.clients for connection in client]
+    all_clients = _read_clients(brokers, clients)
+    connections = [connection for client in all_clients for connection in client]
     members = {
         key
         for node in brokers.nodes.values()
@@ -86,7 +113,7 @@ def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
     about_groups = describe_group_starts(starts)
     if brokers.traffic.journal.is_complete:
         about_groups += describe_unjoined_groups(connections, {group for group, _ in members})
-    about_clients = ClientReport(clients.clients, starts, members, removals).lines(_CLIENTS_MAX)
+    about_clients = ClientReport(all_clients, starts, members, removals).lines(_CLIENTS_MAX)
     expiries = describe_expiries(tuple(brokers.events.events), starts, connections)
     return [
         *describe_failed_logins(connections),

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
+from minikafka.cluster.reports.summary import LINES_MAX, format_cluster_summary
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.log_progress import RecordCount
-from minikafka.cluster.waits.summary import LINES_MAX, format_cluster_summary
 
 
 def topic(name: str, partitions: int, leader: int | None = 1, isr: int = 3) -> TopicState:

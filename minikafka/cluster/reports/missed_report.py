@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.missed_range import MissedRange
+from minikafka.cluster.reports.summary import Cause, truncate_lines
 from minikafka.cluster.waits.group_misses import find_misses
-from minikafka.cluster.waits.summary import Cause, truncate_lines
 from minikafka.core.base.words import escape_control_characters, format_count, format_offsets, name_some
 
 _LINES_MAX = 4

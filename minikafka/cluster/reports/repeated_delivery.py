@@ -11,9 +11,9 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.broker.requests.member_history import MemberKey
-from minikafka.cluster.waits.connection_activity import ConnectionActivity
-from minikafka.cluster.waits.group_starts import GroupStart
-from minikafka.cluster.waits.summary import Cause
+from minikafka.cluster.reports.connection_activity import ConnectionActivity
+from minikafka.cluster.reports.group_starts import GroupStart
+from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import name_some
 

@@ -1,0 +1,49 @@
+"""`summary`: the report that failed waits and failed tests show."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from minikafka.cluster.polling import lines_or_error
+
+if TYPE_CHECKING:
+    from minikafka.cluster.brokers import Brokers
+    from minikafka.cluster.overview import Overview
+
+
+class Reports:
+    """The part of `AsyncCluster` that explains its state to people."""
+
+    def __init__(self, brokers: Brokers, overview: Callable[[], Overview]) -> None:
+        self._brokers = brokers
+        self._overview = overview
+
+    def summary(self) -> str:
+        """Return the topics, groups, clients and latest events as text, in a few lines.
+
+        Lines that name a likely cause of a failure come first: a call that has blocked the brokers'
+        event loop, a member that holds up its group, lost records, an ISR below `min.insync.replicas`,
+        a failed login or request, expired offsets, or skipped records. Internal
+        topics are included if they have a problem. Failed waits show this text.
+
+        Each line about a client says whether it is still connected. Clients with the same
+        `client.id` are told apart by their member id or producer id. A Fetch has neither, so the
+        reading of a consumer appears under the ids of its `connections`, with the offset at which
+        each began. For a member that is disconnected or holds up a rebalance, it gives the time
+        until the coordinator removes it. A group's lag includes all topics that
+        `wait_consumed` waits for. The wording is for people, and may change in any release.
+        """
+        from minikafka.cluster.reports.explanation import explain_activity
+        from minikafka.cluster.reports.state_report import describe_state
+        from minikafka.cluster.reports.summary import Cause
+        from minikafka.cluster.waits.known_clients import KnownClients
+
+        overview = self._overview()
+        clients = KnownClients(self._brokers)
+        lines = lines_or_error("topics and groups", lambda: describe_state(self._brokers, overview, clients))
+        lines += explain_activity(self._brokers, clients)
+        state = "\n".join(sorted(lines, key=lambda line: not isinstance(line, Cause)))
+        watch = self._brokers.watch
+        blocked = None if watch is None else watch.describe_longest_blocking_call()
+        return state if blocked is None else f"{blocked}\n{state}"
