@@ -554,7 +554,7 @@ class SingleRecordBody(NewRecordBody):
 
     partition: Annotated[Id | None, openapi_description("Null: chosen by the key; 0 without a key.")] = None
     partitioner: Annotated[
-        Literal["java", "librdkafka"] | None,
+        Literal["java", "librdkafka", "sarama"] | None,
         openapi_description("Hashes the key. Null means java, and is refused if the topic's keys contradict it."),
     ] = None
     acks: Literal[-1, 0, 1] = -1

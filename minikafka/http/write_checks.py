@@ -35,10 +35,11 @@ async def refuse_expired_records(cluster: AsyncCluster, topic: str, records: Seq
 async def choose_partition(cluster: AsyncCluster, topic: str, key: bytes, count: int, partitioner: str | None) -> int:
     """Return the partition of a key; raise a 409 if no partitioner is given and the default is wrong."""
     if partitioner is None and count > 1:
-        other = write_rules.find_other_partitioner(await _sample_keys(cluster, topic, count), count, [key])
-        if other is not None:
-            problem = write_rules.describe_other_partitioner(topic, other)
-            raise HttpError(CONFLICT, ErrorCode.INVALID_REQUEST, f'{problem}; choose the partitioner "{other}"')
+        others = write_rules.find_other_partitioners(await _sample_keys(cluster, topic, count), count, [key])
+        if others is not None:
+            problem = write_rules.describe_other_partitioners(topic, others)
+            names = " or ".join(f'"{name}"' for name in others)
+            raise HttpError(CONFLICT, ErrorCode.INVALID_REQUEST, f"{problem}; choose the partitioner {names}")
     return write_rules.PARTITIONERS[partitioner or write_rules.DEFAULT_PARTITIONER](key, count)
 
 

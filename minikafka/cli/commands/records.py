@@ -38,9 +38,10 @@ _registry_option = option(
 @option("--partition", type=Number(int, 0), help="Send all records to this partition. Default: chosen by the key.")
 @option(
     "--partitioner",
-    metavar="java|librdkafka",
+    metavar="java|librdkafka|sarama",
     help="Choose each key's partition as this client does. Use librdkafka if your application produces with "
-    "confluent-kafka. Overrides the partitions of a dump. Default: java, unless the topic's keys contradict it.",
+    "confluent-kafka, and sarama for Sarama or kafka-go's Hash. Overrides the partitions of a dump. "
+    "Default: java, unless the topic's keys contradict it.",
 )
 @option(
     "--acks", default="all", metavar="0|1|all", help="How many replicas must store a record before it is acknowledged."

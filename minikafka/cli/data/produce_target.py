@@ -81,16 +81,16 @@ class TargetTopic:
     async def _check_partitions(self, records: Sequence[NumberedRecord]) -> None:
         if beyond := [record for record in records if record.partition >= self._count]:
             problem = write_rules.describe_missing_partition(self._topic, beyond[0].partition, self._count)
-            fix = "add partitions, or place the records by key with --partitioner java or --partitioner librdkafka"
+            fix = "add partitions, or place the records by key with --partitioner " + "|".join(write_rules.PARTITIONERS)
             raise InvalidInput(f"line {beyond[0].line} {problem}; {fix}")
         keys = [record.key for record in records if record.key is not None and record.partition < 0]
         if not keys or self._count == 1:
             return
         if self._sample is None:
             self._sample = await self._sample_keys()
-        if other := write_rules.find_other_partitioner(self._sample, self._count, keys):
-            problem = write_rules.describe_other_partitioner(self._topic, other)
-            raise InvalidInput(f"{problem}; add --partitioner {other}")
+        if others := write_rules.find_other_partitioners(self._sample, self._count, keys):
+            problem = write_rules.describe_other_partitioners(self._topic, others)
+            raise InvalidInput(f"{problem}; add --partitioner {' or '.join(others)}")
 
     async def _sample_keys(self) -> set[tuple[bytes, int]]:
         """Return recent keys of the topic with their partitions, as far as they can be read in time."""

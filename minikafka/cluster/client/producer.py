@@ -1,7 +1,8 @@
 """RemoteProducer: writes to a topic of any Kafka cluster, and never stores a batch twice.
 
 With acks=all it is idempotent (KIP-98), so it can retry after any temporary error. Without a
-producer id, it retries only if the batch has certainly not been stored.
+producer id, or with timestamps so old that the leader may have forgotten that id, it retries only
+if the batch has certainly not been stored.
 Counterpart: the Java KafkaProducer.
 """
 
@@ -9,6 +10,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import TypeVar
 
@@ -26,6 +28,7 @@ from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
@@ -40,6 +43,8 @@ _VERSION_MAX = 12
 _TIMEOUT_MS = 30_000
 _CREATION_S = 3.0
 _ALL = -1
+_EXPIRATION = "producer.id.expiration.ms"
+_DEFAULT_EXPIRATION_MS = 86_400_000
 _NO_PRODUCER = (-1, -1)
 _SEQUENCES = 1 << 31
 _POSSIBLE_AFTER_APPEND = (
@@ -106,11 +111,11 @@ class RemoteProducer:
             producer_epoch=epoch,
             base_sequence=-1 if producer_id < 0 else self._sequences[partition] % _SEQUENCES,
         )
-        await self._deliver(partition, memoryview(batch.view), is_idempotent=producer_id >= 0)
+        await self._deliver(partition, batch, is_idempotent=producer_id >= 0)
         self._sequences[partition] += len(records)
 
-    async def _deliver(self, partition: int, batch: memoryview, *, is_idempotent: bool) -> None:
-        topic = ProduceTopic(self._topic, None, [ProducePartition(partition, batch)])
+    async def _deliver(self, partition: int, batch: Batch, *, is_idempotent: bool) -> None:
+        topic = ProduceTopic(self._topic, None, [ProducePartition(partition, memoryview(batch.view))])
         request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [topic])
         may_be_stored = False
 
@@ -120,6 +125,8 @@ class RemoteProducer:
             try:
                 await self._find_leaders()
                 leader = self._leaders.leader(TopicPartition(self._topic, partition))
+                if may_be_stored:
+                    await self._require_recognizable_retry(leader, batch)
                 answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, _VERSION_MAX)
                 result = answer and answer.topics[0].partitions[0]
                 if result and result.error_code != ErrorCode.DUPLICATE_SEQUENCE_NUMBER:
@@ -138,6 +145,21 @@ class RemoteProducer:
             if may_be_stored:
                 raise OutcomeUnknown(str(error)) from error
             raise
+
+    async def _require_recognizable_retry(self, leader: int, batch: Batch) -> None:
+        """Raise `OutcomeUnknown` if the leader may have stored the batch, and have forgotten its producer since.
+
+        A broker measures the age of a producer by the timestamps of its last batch.
+        """
+        expiration_ms = _DEFAULT_EXPIRATION_MS
+        with suppress(KafkaError):  # a producer need not be allowed to read configs
+            configs = {config.name: config.value for config in await self._cluster.describe_configs(leader)}
+            expiration_ms = int(configs.get(_EXPIRATION) or expiration_ms)
+        if batch.max_timestamp_ms <= wall_ms() + _TIMEOUT_MS - expiration_ms:
+            raise OutcomeUnknown(
+                f"the broker did not confirm it, and may not recognize a retry with timestamps as old as its "
+                f"{_EXPIRATION}, {expiration_ms}, so sending it again could store it twice"
+            )
 
     def _leaves_outcome_open(self, error: KafkaError | ConnectionLost) -> bool:
         if isinstance(error, ConnectionLost):

@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from minikafka.cluster.client.errors import raise_for_error_code
-from minikafka.cluster.client.values import Headers, OutgoingRecord, partition_for_key, to_outgoing_records
+from minikafka.cluster.client.values import Headers, OutgoingRecord, to_outgoing_records
+from minikafka.cluster.client.write_rules import DEFAULT_PARTITIONER, PARTITIONERS
 from minikafka.cluster.local_requests import CLIENT_ID, call_broker
 from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.views.fetched_records import (
@@ -207,7 +208,11 @@ class Client:
         return results[0]
 
     async def _assign_partitions(
-        self, topic: str, partition: int | None, records: Sequence[OutgoingRecord]
+        self,
+        topic: str,
+        partition: int | None,
+        records: Sequence[OutgoingRecord],
+        partitioner: str = DEFAULT_PARTITIONER,
     ) -> dict[int, dict[int, OutgoingRecord]]:
         """Return the records with timestamps, by partition and by position in `records`."""
         # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
@@ -217,7 +222,7 @@ class Client:
         for position, record in enumerate(records):
             number = partition
             if number is None:
-                number = 0 if record.key is None else partition_for_key(record.key, count)
+                number = 0 if record.key is None else PARTITIONERS[partitioner](record.key, count)
             if record.timestamp_ms < 0:
                 record = replace(record, timestamp_ms=now_timestamp_ms)
             placed.setdefault(number, {})[position] = record
@@ -452,13 +457,16 @@ async def produce_values(
     key: object,
     headers: Headers | None,
     partition: int | None,
+    partitioner: str,
     acks: int | str,
 ) -> list[Record]:
     """Write values in batches of a producer's size; see `AsyncCluster.produce`."""
     required_acks = _parse_acks(acks)
+    if partitioner not in PARTITIONERS:
+        raise ValueError(f"partitioner must be one of {', '.join(map(repr, PARTITIONERS))}, not {partitioner!r}")
     outgoing = to_outgoing_records("values", values, key, headers)
     written: dict[int, Record] = {}
-    for number, records in (await client._assign_partitions(topic, partition, outgoing)).items():
+    for number, records in (await client._assign_partitions(topic, partition, outgoing, partitioner)).items():
         for batch in _split_into_batches(records):
             result = await client._produce_batch(topic, number, [*batch.values()], required_acks, _TIMEOUT_MS, {})
             appended_ms = result.log_append_time_ms

@@ -1,6 +1,6 @@
 """Turns the values that a test produces into records, and chooses their partitions.
 
-A key gets the same partition as from the Java clients. Counterparts: StringSerializer,
+By default, a key gets the same partition as from the Java clients. Counterparts: StringSerializer,
 BuiltInPartitioner, org.apache.kafka.common.utils.Utils.murmur2.
 """
 
@@ -30,6 +30,8 @@ _BYTES = (bytes, bytearray, memoryview)
 _SEED = 0x9747B28C
 _M = 0x5BD1E995
 _R = 24
+_FNV_OFFSET = 0x811C9DC5
+_FNV_PRIME = 0x01000193
 F = TypeVar("F", bound=Callable[..., Any])
 
 _MASK = 0xFFFFFFFF
@@ -289,3 +291,11 @@ def murmur2(data: bytes) -> int:
 def partition_for_key(key: bytes, partitions: int) -> int:
     """Return the partition of a key; `partitions` counts those without a leader, too."""
     return (murmur2(key) & 0x7FFFFFFF) % partitions
+
+
+def partition_in_sarama(key: bytes, partitions: int) -> int:
+    """Return the partition that Sarama and kafka-go's `Hash` choose, from the key's FNV-1a hash as a signed number."""
+    value = _FNV_OFFSET
+    for byte in key:
+        value = (value ^ byte) * _FNV_PRIME & _MASK
+    return min(value, _MASK + 1 - value) % partitions

@@ -7,14 +7,15 @@ functions do no I/O. Each returns the problem, and its caller adds the fix in it
 from __future__ import annotations
 
 import zlib
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 
-from minikafka.cluster.client.values import partition_for_key
+from minikafka.cluster.client.values import partition_for_key, partition_in_sarama
 from minikafka.core.base.words import format_count
 
 PARTITIONERS: Mapping[str, Callable[[bytes, int], int]] = {
     "java": partition_for_key,
     "librdkafka": lambda key, partitions: zlib.crc32(key) % partitions,
+    "sarama": partition_in_sarama,
 }
 """How each family of clients chooses the partition of a key by default."""
 DEFAULT_PARTITIONER = "java"
@@ -25,38 +26,39 @@ SAMPLE_SECONDS = 3.0
 """A sample that takes longer is judged as far as it has been read."""
 
 _ODDS_MIN = 100
-"""Keys that were placed in another way fit a hash by chance in at most one of this many samples."""
+"""Keys that were placed in another way fit a given hash by chance in at most one of this many samples."""
 
 
-def find_other_partitioner(
+def find_other_partitioners(
     sample: Collection[tuple[bytes, int]], partition_count: int, new_keys: Collection[bytes]
-) -> str | None:
-    """Return the partitioner that a topic's keys follow, if it is evidently not the default.
+) -> list[str]:
+    """Return the partitioners that fit a topic's keys, if the default evidently does not. Few keys can fit several.
 
     Args:
         sample: distinct pairs of a stored key and its partition.
         new_keys: keys to be written. If the default would split one of them, that is evidence enough.
 
     >>> sample = {(key, zlib.crc32(key) % 6) for key in (b"ann", b"bob", b"eve")}
-    >>> find_other_partitioner(sample, 6, []), find_other_partitioner(sample | {(b"ann", 5), (b"ann", 4)}, 6, [])
-    ('librdkafka', None)
+    >>> find_other_partitioners(sample, 6, []), find_other_partitioners(sample | {(b"ann", 5), (b"ann", 4)}, 6, [])
+    (['librdkafka'], [])
     """
     # librdkafka spreads empty keys at random.
     placed = [(key, number) for key, number in sample if key]
     default = PARTITIONERS[DEFAULT_PARTITIONER]
     misplaced = {key for key, number in placed if default(key, partition_count) != number}
     if not misplaced or (partition_count ** len(placed) < _ODDS_MIN and misplaced.isdisjoint(new_keys)):
-        return None
-    for name, choose in PARTITIONERS.items():
-        if all(choose(key, partition_count) == number for key, number in placed):
-            return name
-    return None
+        return []
+    return [
+        name
+        for name, choose in PARTITIONERS.items()
+        if all(choose(key, partition_count) == number for key, number in placed)
+    ]
 
 
-def describe_other_partitioner(topic: str, name: str) -> str:
-    """Describe the result of `find_other_partitioner`."""
+def describe_other_partitioners(topic: str, names: Sequence[str]) -> str:
+    """Describe the result of `find_other_partitioners`."""
     return (
-        f"the keys in {topic!a} follow the partitioner of {name}, so the default, {DEFAULT_PARTITIONER}, "
+        f"the keys in {topic!a} follow the partitioner of {' or '.join(names)}, so the default, {DEFAULT_PARTITIONER}, "
         "would part a record from the others with its key"
     )
 

@@ -338,10 +338,11 @@ class ExistingCluster:
         key: object = None,
         headers: Headers | None = None,
         partition: int | None = None,
+        partitioner: str = "java",
         acks: int | str = "all",
     ) -> list[Record]:
         """Write one value or several, and return their records; see `AsyncCluster.produce`."""
-        return self._thread.run(produce_values(self._client, topic, values, key, headers, partition, acks))
+        return self._thread.run(produce_values(self._client, topic, values, key, headers, partition, partitioner, acks))
 
     # --- groups and waits --------------------------------------------------------------------
 

@@ -6,6 +6,7 @@ import json
 import signal
 import subprocess
 import sys
+import time
 import zlib
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -72,6 +73,24 @@ def test_lost_response_repeats_no_record(cluster: Cluster, cli: Cli, acks: str, 
     assert ("could store it twice" in err) == bool(code)
 
 
+@pytest.mark.parametrize(("age_s", "expiration_s", "code"), [(172_800, None, 1), (3_600, None, 0), (3_600, 600, 1)])
+def test_write_is_not_repeated_if_the_broker_may_have_forgotten_its_producer(
+    cluster: Cluster, cli: Cli, age_s: int, expiration_s: int | None, code: int
+) -> None:
+    if expiration_s is not None:
+        cluster.set_config({"producer.id.expiration.ms": expiration_s * 1000})
+    cluster.faults.add(FaultRule("Produce", drop=True, after=True, times=1))
+    _, err = cli("produce orders -f json", code, [{"value": "tea", "timestamp_ms": int(time.time() - age_s) * 1000}])
+    assert values(cluster) == [b"tea"]
+    assert ("producer.id.expiration.ms" in err and "may have been" in err) == bool(code)
+
+
+def test_old_records_are_sent_again_after_a_refusal(cluster: Cluster, cli: Cli) -> None:
+    cluster.faults.add(FaultRule("Produce", error="NOT_ENOUGH_REPLICAS", times=1))
+    cli("produce orders -f json", 0, [{"value": "tea", "timestamp_ms": int(time.time() - 172_800) * 1000}])
+    assert values(cluster) == [b"tea"]
+
+
 def test_first_connection_outlasts_lost_responses(cluster: Cluster, cli: Cli) -> None:
     cluster.produce("orders", "tea")
     cluster.faults.add(FaultRule("Metadata", drop=True, after=True, client_id=CLIENT_ID, times=2))
@@ -134,6 +153,38 @@ def test_keys_of_another_partitioner_are_refused_unless_one_is_typed(cluster: Cl
     assert len(values(cluster, "stock")) == 20
     cli("produce stock -f json --partitioner java", 0, again)
     assert len(values(cluster, "stock")) == 40
+
+
+@pytest.mark.parametrize("partitioner", ["librdkafka", "sarama"])
+def test_advised_partitioner_keeps_each_key_in_one_partition(cluster: Cluster, cli: Cli, partitioner: str) -> None:
+    cluster.create_topic("stock", partitions=6)
+    cluster.produce("stock", [(key, "first") for key in KEYS], partitioner=partitioner)
+    again = [{"key": key.decode(), "value": "again"} for key in KEYS]
+    assert f"add --partitioner {partitioner}." in cli("produce stock -f json", 1, again)[1]
+    cli(f"produce stock -f json --partitioner {partitioner}", 0, again)
+    places = [(record.key, record.partition) for record in cluster.records("stock")]
+    assert (len(places), len(set(places))) == (40, 20)
+    cluster.produce("stock", [(key, "split") for key in KEYS])  # a test may do that on purpose
+    assert len({(record.key, record.partition) for record in cluster.records("stock")}) > 20
+
+
+def test_keys_get_the_partitions_that_sarama_chose(cluster: Cluster) -> None:
+    """The partitions are those of Sarama 1.62.0."""
+    chosen = {
+        "": 2,
+        "ann": 5,
+        "bob": 1,
+        "eve": 0,
+        "customer-1": 1,
+        "customer-2": 6,
+        "customer-3": 4,
+        "müller": 0,
+    }
+    cluster.create_topic("stock", partitions=7)
+    written = cluster.produce("stock", [(key, "tea") for key in chosen], partitioner="sarama")
+    assert [record.partition for record in written] == list(chosen.values())
+    with pytest.raises(ValueError, match="partitioner must be one of 'java', 'librdkafka', 'sarama', not 'fnv'"):
+        cluster.produce("stock", "tea", partitioner="fnv")
 
 
 @pytest.mark.parametrize("is_readable", [True, False], ids=["undecided", "unreadable"])
