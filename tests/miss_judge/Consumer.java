@@ -22,13 +22,16 @@ public class Consumer {
         for (String word : arguments) {
             settings.put(word.split("=", 2)[0], word.split("=", 2)[1]);
         }
+        BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
         Thread reader = new Thread(() -> {
-            new BufferedReader(new InputStreamReader(System.in)).lines().forEach(orders::add);
+            input.lines().forEach(orders::add);
             orders.add("close");
         });
         reader.setDaemon(true);
-        reader.start();
         try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(config())) {
+            System.out.println("ready");
+            input.readLine();
+            reader.start();
             selectPartitions(consumer);
             obey(consumer);
         }

@@ -19,13 +19,17 @@ from tempfile import TemporaryDirectory
 from tests.miss_judge.members import compile_java_consumer
 from tests.miss_judge.plans import SOCKET_LIBRARIES
 from tests.miss_judge.runs import judge_seed
+from tests.support import line_consumers
 
 
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", default="0:100", metavar="FIRST:END")
     parser.add_argument(
-        "--sockets", nargs="*", choices=SOCKET_LIBRARIES, help="use these clients in turn, or all; Java's need Maven"
+        "--sockets",
+        nargs="*",
+        choices=SOCKET_LIBRARIES,
+        help="use these clients in turn, or all; some need Maven or Go",
     )
     parser.add_argument("--jobs", type=int, default=1, help="how many seeds run at once; those on sockets mostly wait")
     parser.add_argument("--explain", action="store_true", help="print the steps and the answers of each seed")
@@ -37,6 +41,7 @@ def main():
     os.environ["PYTHONHASHSEED"] = "0"  # aiokafka iterates over sets
     seeds = range(*map(int, options.seeds.split(":")))
     libraries = () if options.sockets is None else options.sockets or SOCKET_LIBRARIES
+    line_consumers.build(libraries)
     totals = Counter()
     with (
         TemporaryDirectory() as folder,
@@ -49,6 +54,8 @@ def main():
             totals["runs with a problem"] += bool(outcome.problems)
             if options.explain:
                 print(f"=== seed {outcome.seed}", *outcome.story, sep="\n")
+            elif outcome.story[-1].startswith("no rest"):
+                print(f"seed {outcome.seed}: {outcome.story[-1]}", flush=True)
             if outcome.problems:
                 print(f"seed {outcome.seed}: {outcome.problems[0]} ({len(outcome.problems)} in all)", flush=True)
     for name, count in sorted(totals.items()):

@@ -2,12 +2,14 @@
 
 The orders are `take COUNT`, `seek PARTITION OFFSET` and `close`. A consumer that has taken its count stops polling, as
 a busy service does; the count -1 has no end. The reports are `got VALUE` and `at ORDERS COUNT PARTITION:POSITION...`,
-in which an unknown position is -1. Consumer.java does the same.
+in which an unknown position is -1. A process first reports `ready` and waits for the line `begin`, so that several
+can start at the same moment. Consumer.java and the programs in tests/support/line_consumers do the same.
 """
 
 from __future__ import annotations
 
 import asyncio
+import importlib
 import logging
 import sys
 import threading
@@ -270,6 +272,9 @@ def main():
             orders.append(line)
         orders.append("close")
 
+    importlib.import_module("kafka" if settings.library == "kafka-python" else "confluent_kafka")
+    print("ready", flush=True)
+    sys.stdin.readline()
     threading.Thread(target=read_orders, daemon=True).start()
     consumer = (KafkaPythonConsumer if settings.library == "kafka-python" else ConfluentConsumer)(settings)
     asyncio.run(obey(consumer, settings.count, orders, lambda line: print(line, flush=True)))

@@ -14,7 +14,7 @@ from tests.miss_judge import consumers
 
 
 class Member:
-    """The account of one consumer.
+    """The account of one consumer, which reads from `begin` on. Its `prepare` does all that takes time before.
 
     Attributes:
         received: the values, which are unique in a run.
@@ -58,10 +58,12 @@ class SimulatedMember(Member):
         self._orders = deque()
         self._send = self._orders.append
 
-    async def start(self, arguments):
-        settings = consumers.read_settings(arguments)
-        consumer = consumers.AiokafkaConsumer(settings)
-        self._task = self._host.spawn(consumers.obey(consumer, settings.count, self._orders, self._note))
+    async def prepare(self, arguments):
+        self._settings = consumers.read_settings(arguments)
+
+    def begin(self):
+        consumer = consumers.AiokafkaConsumer(self._settings)
+        self._task = self._host.spawn(consumers.obey(consumer, self._settings.count, self._orders, self._note))
 
     @property
     def has_exited(self):
@@ -76,10 +78,16 @@ class ProcessMember(Member):
         super().__init__(name)
         self._command = command
 
-    async def start(self, arguments):
+    async def prepare(self, arguments):
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         self._process = await asyncio.create_subprocess_exec(*self._command, *arguments, **pipes)
+        while (line := await self._process.stdout.readline()).strip() != b"ready":
+            if not line:
+                raise RuntimeError(f"{self.name} has exited before it was ready")
         self._reading = asyncio.ensure_future(self._read())
+
+    def begin(self):
+        self._send("begin")
 
     async def _read(self):
         async for line in self._process.stdout:

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 
+from tests.support import line_consumers
+
 TOPIC = "orders"
-SOCKET_LIBRARIES = ("confluent-classic", "confluent-consumer", "kafka-python", "java-classic", "java-consumer")
+WITH_PROTOCOL = ("confluent-classic", "confluent-consumer", "java-classic", "java-consumer")
 """A library and, after the dash, its `group.protocol`."""
+SOCKET_LIBRARIES = (*WITH_PROTOCOL, "kafka-python", *line_consumers.LIBRARIES)
+_TOGETHER_STREAM = 273
+"""With this number, the seeds that the gate keeps for their bugs draw no groups that start together."""
 
 
 @dataclass(frozen=True)
@@ -32,6 +37,12 @@ class GroupPlan:
 
 @dataclass(frozen=True)
 class Plan:
+    """The cluster, the topic and the groups.
+
+    Args:
+        starts_together: all groups start at the same moment, at first and in some later steps.
+    """
+
     library: str
     brokers: int
     partitions: int
@@ -39,6 +50,11 @@ class Plan:
     has_transactions: bool
     groups: tuple[GroupPlan, ...]
     steps: int
+    starts_together: bool = False
+
+    @property
+    def abilities(self):
+        return line_consumers.abilities_of(self.library)
 
     @property
     def has_default_ids(self):
@@ -46,6 +62,34 @@ class Plan:
 
 
 def draw_plan(seed, library="aiokafka"):
+    plan = _draw_basic_plan(seed, library)
+    draws = Random(f"together {_TOGETHER_STREAM} {seed}")
+    if draws.random() < 0.6 and plan.has_default_ids:
+        plan = _with_namesakes(draws, plan)
+    return _within_abilities(plan)
+
+
+def _with_namesakes(draws, plan):
+    """Make sure that an `earliest` and a `latest` group start together."""
+    first, *others = plan.groups
+    if not others or not others[0].name:
+        commit = draws.choice(("each", "auto", "auto", "never"))
+        others.insert(0, replace(first, name="shipping", commit=commit, assigns=False))
+    others[0] = replace(others[0], reset="latest" if first.reset == "earliest" else "earliest")
+    return replace(plan, groups=(first, *others), starts_together=True)
+
+
+def _within_abilities(plan):
+    can = plan.abilities
+    groups = tuple(
+        replace(group, assigns=group.assigns and (can.assigns_in_group or not group.name))
+        for group in plan.groups
+        if group.name or can.reads_without_group
+    )
+    return replace(plan, groups=groups, has_transactions=plan.has_transactions and can.knows_transactions)
+
+
+def _draw_basic_plan(seed, library):
     draws = Random(f"plan {seed}")
     is_simulated = library == "aiokafka"
     ids = draws.choice(("group", "member", "default", "default"))

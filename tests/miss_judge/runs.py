@@ -7,7 +7,6 @@ import logging
 import traceback
 from collections import Counter
 from functools import partial
-from random import Random
 from typing import NamedTuple
 
 from minikafka import AsyncCluster, sim
@@ -16,6 +15,7 @@ from tests.miss_judge.members import ProcessMember, SimulatedMember, python_comm
 from tests.miss_judge.plans import draw_plan
 from tests.miss_judge.schedules import NoRestError, Schedule
 from tests.miss_judge.verdicts import Verdict
+from tests.support import line_consumers
 
 CONFIG = {
     "auto.create.topics.enable": False,
@@ -43,7 +43,7 @@ class Outcome(NamedTuple):
 
 async def _play(seed, plan, cluster, new_member):
     verdict = Verdict(may_be_late=plan.library != "aiokafka")
-    schedule = Schedule(cluster, plan, Random(seed), new_member, verdict.judge)
+    schedule = Schedule(cluster, plan, seed, new_member, verdict.judge)
     try:
         await schedule.run()
     except NoRestError as error:
@@ -71,7 +71,10 @@ def simulate(seed):
 
 def run_on_sockets(seed, library, java_command=None):
     plan = draw_plan(seed, library)
-    command = java_command if library.startswith("java") else python_command()
+    if library in line_consumers.LIBRARIES:
+        command = line_consumers.command(library)
+    else:
+        command = java_command if library.startswith("java") else python_command()
 
     async def run():
         controllers = {"controllers": 1} if plan.brokers > 1 else {}

@@ -5,13 +5,15 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 from itertools import count
+from random import Random
 
 from aiokafka import AIOKafkaProducer
 
 from minikafka import KafkaError
 from minikafka.cluster.internals import admin_of
 from minikafka.core.base.ids import TopicPartition
-from tests.miss_judge.plans import TOPIC
+from tests.miss_judge.consumers import SESSION_MS
+from tests.miss_judge.plans import TOPIC, WITH_PROTOCOL
 from tests.miss_judge.truth import GroupTruth, Written
 
 PATIENCE_S = 30
@@ -32,10 +34,10 @@ class Schedule:
         judge: a coroutine function that gets this schedule whenever the truth is up to date.
     """
 
-    def __init__(self, cluster, plan, draws, new_member, judge):
+    def __init__(self, cluster, plan, seed, new_member, judge):
         self.cluster = cluster
         self.plan = plan
-        self.draws = draws
+        self.draws = Random(seed)
         self.written = []
         self.groups = [GroupTruth(group, self.written) for group in plan.groups]
         self.deleted_groups = []
@@ -48,9 +50,8 @@ class Schedule:
     async def run(self):
         await self._create_topic()
         await self._perhaps_write()
-        for group in self.groups:
-            if group is self.groups[0] or self.draws.random() < 0.7:
-                await self._start(group)
+        may_stay_out = () if self.plan.starts_together else self.groups[1:]
+        await self._start(*[each for each in self.groups if each not in may_stay_out or self.draws.random() < 0.7])
         await self._rest()
         for _ in range(self.plan.steps):
             group = self.draws.choice(self.groups)
@@ -58,11 +59,13 @@ class Schedule:
             await self._perhaps_write()
             await self._rest()
         for group in self.groups:
-            await (self.resume if group.members else self._start)(group)
+            await self.resume(group)
+        await self._start(*[group for group in self.groups if not group.members])
         await self._rest()
 
     def _possible_steps(self, group):
         steps = [self.add_partition, self.recreate_topic, self.expire_offsets]
+        steps += [self.restart_together] * 5 * self.plan.starts_together
         steps += [self.compact] * 4 if self.plan.is_compacted else [self.delete_records, self.apply_retention] * 2
         steps += [self.elect_unclean_leader] * (4 if self.plan.brokers > 1 else 0)
         if group.members:
@@ -71,14 +74,31 @@ class Schedule:
             steps += [self.join] * 2 * (len(group.members) < MEMBERS_MAX and not group.plan.assigns)
         else:
             steps += [self._start] * 8 + [self.start_with_seek] * 2 + [self.reset_offsets] * 3 * bool(group.plan.name)
-        return steps
+        can = self.plan.abilities
+        is_possible = {
+            self.seek: can.seeks,
+            self.start_with_seek: can.seeks_at_start and (can.assigns_in_group or bool(group.plan.name)),
+            self.elect_unclean_leader: can.resets_beyond_end,
+            self.recreate_topic: can.follows_new_topic,
+        }
+        return [step for step in steps if is_possible.get(step, True)]
 
     # Steps of one group
 
-    async def _start(self, group, skip_to=-1):
+    async def _start(self, *groups, skip_to=-1):
+        """Start a consumer in each of these groups at the same moment."""
+        members = []
+        for group in groups:
+            members.append(await self._prepare(group, skip_to))
+            group.note_start(members[-1])
+        for member in members:
+            member.begin()
+
+    async def _prepare(self, group, skip_to):
         plan = group.plan
         name = f"{plan.name or 'reader'}-{next(self._numbers)}"
-        library, _, protocol = self.plan.library.partition("-")
+        library = self.plan.library
+        library, protocol = library.split("-") if library in WITH_PROTOCOL else (library, "classic")
         settings = {
             **vars(plan),
             "name": name,
@@ -86,21 +106,22 @@ class Schedule:
             "client_id": {"group": plan.name or "reader", "member": name, "default": ""}[plan.ids],
             "servers": self.cluster.bootstrap_servers,
             "topic": TOPIC,
-            "library": library if protocol != "python" else self.plan.library,
+            "library": library,
             "protocol": protocol,
             "partitions": self.partitions if plan.assigns else 0,
             "skip_to": skip_to,
             "count": -1,
+            "session_ms": SESSION_MS,
         }
         self.story.append(f"start {name}" + f", which seeks to 0:{skip_to}" * (skip_to >= 0))
         member = self._new_member(name)
-        await member.start([f"{key}={value}" for key, value in settings.items()])
-        group.note_start(member)
+        await member.prepare([f"{key}={value}" for key, value in settings.items()])
+        return member
 
     async def start_with_seek(self, group):
         target = self._draw_offset(0)
         group.note_jump_from_commit("seek", 0, target)
-        await self._start(group, target)
+        await self._start(group, skip_to=target)
 
     async def join(self, group):
         await self.resume(group)
@@ -165,14 +186,22 @@ class Schedule:
 
     # Steps of the cluster
 
+    async def restart_together(self, _):
+        await self._stop_all(self.groups)
+        await self._perhaps_write()
+        await self._start(*self.groups)
+
+    async def _stop_all(self, groups):
+        for group in groups:
+            while group.members:
+                await self.stop(group)
+                await self._rest()
+
     async def expire_offsets(self, group):
         """Kafka keeps the offsets of a running group, unless it has no members because it uses `assign()`."""
         is_deleted = self.draws.random() < 0.3 and group.committed
         groups = [group] if is_deleted else self.groups
-        for each in groups:
-            while each.members:
-                await self.stop(each)
-                await self._rest()
+        await self._stop_all(groups)
         self.story.append(f"delete the group {group.plan.name}" if is_deleted else "let the offsets expire")
         if is_deleted:
             await admin_of(self.cluster).delete_group(group.plan.name)
@@ -348,7 +377,8 @@ class Schedule:
 
     def _committed(self, group):
         committed = self.cluster.group(group.plan.name).committed if group.plan.name else {}
-        return {partition: offset for (_, partition), offset in committed.items()}
+        # kafkajs discards an offset that is out of range by committing -1 or -2.
+        return {partition: offset for (_, partition), offset in committed.items() if offset >= 0}
 
     def _is_at_rest(self, group, bounds):
         if not all(member.has_obeyed for member in group.members):

@@ -21,6 +21,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from tests.support import line_consumers
+from tests.wait_judge.plans import LIBRARIES
 from tests.wait_judge.workers import judge_seed, prepare
 
 Result = dict[str, Any]
@@ -29,7 +31,9 @@ Result = dict[str, Any]
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", default="0:100", metavar="FIRST:END")
-    parser.add_argument("--sockets", action="store_true", help="use real sockets and all three client libraries")
+    parser.add_argument(
+        "--sockets", nargs="*", choices=LIBRARIES, help="use these clients in turn, or all; some need Go"
+    )
     parser.add_argument("--jobs", type=int, default=1, help="how many seeds run at once; those on sockets mostly wait")
     parser.add_argument("--source", type=lambda path: Path(path).resolve(), help="the source tree of another release")
     parser.add_argument("--bug", help="plant this bug of planted_bugs.py")
@@ -44,12 +48,14 @@ def parse_arguments() -> argparse.Namespace:
 def run_seeds(options: argparse.Namespace) -> Iterator[Result]:
     os.environ["PYTHONHASHSEED"] = "0"  # aiokafka iterates over sets
     seeds = range(*map(int, options.seeds.split(":")))
+    libraries = () if options.sockets is None else options.sockets or LIBRARIES
+    line_consumers.build(libraries)
     context = multiprocessing.get_context("spawn")
     with (
         ProcessPoolExecutor(options.jobs, context, prepare, (options.source, options.bug)) as pool,
         Path(options.output or os.devnull).open("w", buffering=1, encoding="utf-8") as file,
     ):
-        for result in pool.map(partial(judge_seed, sockets=options.sockets, explain=options.explain), seeds):
+        for result in pool.map(partial(judge_seed, libraries=libraries, explain=options.explain), seeds):
             file.write(json.dumps(result) + "\n")
             if options.explain:
                 print(result.get("explanation"), *result["verdicts"], sep="\n")

@@ -98,7 +98,7 @@ class GeneratedTest:
         self._partitions = plan.partitions
         self._producer: aiokafka.AIOKafkaProducer | None = None
         self._is_transaction_open = False
-        self._bystander = -1
+        self._bystanders: list[int] = []
         self._attempts = 0
 
     async def run(self) -> History:
@@ -125,12 +125,19 @@ class GeneratedTest:
         self._history.runs.append(Run([self._world.start(member) for member in self._plan.members], self._step, now))
 
     async def close_bystander(self, step: Step) -> None:
-        self._world.end(self._bystander, "close")
-        await self._until(lambda: self._world.has_exited(self._bystander))
+        self._world.end(self._bystanders[-1], "close")
+        await self._until(lambda: self._world.has_exited(self._bystanders[-1]))
+
+    async def start_together(self, step: Step) -> None:
+        if self._bystanders:
+            await self.close_bystander(step)
+        starts = [self.start, self.start_bystander]
+        for start in reversed(starts) if self._plan.seed % 3 else starts:
+            await start(step)
 
     async def start_bystander(self, step: Step) -> None:
         assert self._plan.bystander is not None
-        self._bystander = self._world.start(self._plan.bystander)
+        self._bystanders.append(self._world.start(self._plan.bystander))
         if step.seconds:
             await self._until(lambda: any(note.kind == "assigned" for note in self._world.notes()))
             await asyncio.sleep(step.seconds + self._plan.lookup_delay_s)
@@ -228,7 +235,7 @@ class GeneratedTest:
         return self._history.runs[-1]
 
     def _notes(self) -> list[Note]:
-        return [note for note in self._world.notes() if note.process != self._bystander]
+        return [note for note in self._world.notes() if note.process not in self._bystanders]
 
     def _timeout(self) -> float:
         if self._run.ending:

@@ -7,6 +7,8 @@ from dataclasses import dataclass, replace
 from math import inf
 from typing import TypeAlias
 
+from tests.support import line_consumers
+
 Partition: TypeAlias = tuple[str, int]
 
 GROUP = "billing"
@@ -16,7 +18,7 @@ NEW_TOPIC = "in-new"
 """The test creates this topic while a service with a pattern is running."""
 OUTPUT = "out"
 """Only the test reads this topic."""
-LIBRARIES = ("aiokafka", "kafka-python", "confluent-classic", "confluent-consumer")
+LIBRARIES = ("aiokafka", "kafka-python", "confluent-classic", "confluent-consumer", *line_consumers.LIBRARIES)
 
 
 @dataclass(frozen=True)
@@ -99,8 +101,10 @@ class Plan:
 
     @property
     def lookup_s(self) -> float:
-        """The longest delay of a member's positions. librdkafka sends a request for each partition."""
-        requests = len(self.partitions) if self.service.library.startswith("confluent") else 1
+        """The longest delay of a member's positions. Some libraries send several requests, one after the other."""
+        count = len(self.partitions)
+        by_library = {"confluent-classic": count, "confluent-consumer": count, "sarama": 2 * count, "kafka-go": 4}
+        requests = by_library.get(self.service.library, 1)
         return 2 * requests * self.lookup_delay_s
 
     @property
@@ -109,14 +113,14 @@ class Plan:
         return sorted({partition for member in self.members for partition in member.partitions})
 
 
-def draw_plan(seed: int, *, sockets: bool) -> Plan:
+def draw_plan(seed: int, library: str, *, sockets: bool) -> Plan:
     """Return the plan of a seed. Only aiokafka runs in the simulator."""
     draws = random.Random(f"{seed} {sockets}")
     topics = {name: draws.choice([1, 1, 2, 3]) for name in ["in-a", "in-b"][: draws.choice([1, 2])]}
-    if draws.random() < 0.08:
+    if draws.random() < 0.08 and library not in line_consumers.LIBRARIES:
         topics[CHANGELOG] = 1
     everything = tuple((topic, number) for topic, count in topics.items() for number in range(count))
-    members = _draw_members(draws, LIBRARIES[seed % 4] if sockets else "aiokafka", everything)
+    members = _draw_members(draws, library, everything)
     service = members[0]
     read = sorted({partition for member in members for partition in member.partitions})
     old_records = _draw_writes(draws, everything, draws.choice([0, 1, 3, 5]), may_stay_open=False)
@@ -144,6 +148,8 @@ def draw_plan(seed: int, *, sockets: bool) -> Plan:
 
 def _draw_members(draws: random.Random, library: str, partitions: tuple[Partition, ...]) -> tuple[Member, ...]:
     selection = draws.choice(["subscribe", "subscribe", "subscribe", "pattern", "assign", "assign"])
+    if library in line_consumers.LIBRARIES:
+        selection = "subscribe"
     group = None if selection == "assign" and draws.random() < 0.2 else GROUP
     commits = ["each", "each", "batch", "auto", "auto", "transaction" if library == "aiokafka" else "batch"]
     if (CHANGELOG, 0) in partitions:

@@ -27,13 +27,13 @@ SIMULATED_CONFIG = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interv
 """The waits get the same default timeout as on sockets."""
 
 
-def run_seed(seed: int, *, sockets: bool) -> History:
-    """Return what happened in the test of a seed.
+def run_seed(seed: int, *, sockets: bool, library: str = "aiokafka") -> History:
+    """Return what happened in the test of a seed. Any other library than aiokafka needs sockets.
 
     Raises:
         Exception: the test could not be carried out, for example because a client has failed.
     """
-    plan = vary(draw_plan(seed, sockets=sockets))
+    plan = vary(draw_plan(seed, library, sockets=sockets))
     history = asyncio.run(_run_on_sockets(plan)) if sockets else _simulate(plan)
     for note in history.notes:
         if note.kind == "failed":

@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
+import queue
+import subprocess
+import threading
 import time
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
@@ -13,6 +16,7 @@ from typing import Any, NamedTuple
 
 import aiokafka
 
+from tests.support import line_consumers
 from tests.support.aiokafka_stop import stop_consumer
 from tests.wait_judge.plans import CHANGELOG, Member, Partition
 
@@ -293,6 +297,68 @@ class _ConfluentShare:
         return [Received(r.topic(), r.partition(), r.offset(), r.value()) for r in polled if not r.error()]
 
 
+class _LineConsumer:
+    """A program of tests/support/line_consumers, which exits if this process is killed."""
+
+    def __init__(self, process: Process) -> None:
+        self._process = process
+        member = process.member
+        settings = {
+            "library": member.library,
+            "servers": process.servers,
+            "group": member.group or "",
+            "client_id": member.client_id or "",
+            "topic": ",".join(member.topics),
+            "partitions": len(member.partitions),
+            "reset": member.reset,
+            "commit": member.commit or "never",
+            "isolation": member.isolation,
+            "session_ms": SESSION_MS,
+            "fetch_bytes": 1 << 20,
+            "skip_to": -1,
+            "count": -1,
+            "handles": "order",
+        }
+        command = [*line_consumers.command(member.library), *(f"{name}={value}" for name, value in settings.items())]
+        self._program = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+        self._records: queue.SimpleQueue[Received] = queue.SimpleQueue()
+        self._reader = threading.Thread(target=self._read_reports, daemon=True)
+
+    def run(self) -> None:
+        """Run until the order to close."""
+        self._reader.start()
+        self._order("begin")
+        while self._process.order() == RUN:
+            if not self._reader.is_alive():
+                raise RuntimeError(f"the program has exited with code {self._program.wait()}")
+            with suppress(queue.Empty):
+                records = [self._records.get(timeout=_POLL_S)]
+                time.sleep(self._process.member.handling_s)
+                self._process.offsets_to_commit(records)
+                self._order("done")
+                self._process.note_records("handled", records)
+        self._order("close")
+        self._reader.join()
+        if not self._records.empty():  # the order to close has also made it commit its last record
+            self._process.offsets_to_commit([self._records.get()])
+
+    def _order(self, line: str) -> None:
+        print(line, file=self._program.stdin)
+
+    def _read_reports(self) -> None:
+        assert self._program.stdout is not None
+        for line in self._program.stdout:
+            match line.split():
+                case ["assigned" | "revoked" as kind]:
+                    self._process.note(kind)
+                case ["from", topic, partition, offset]:
+                    origin = (topic, int(partition), int(offset))
+                case ["got", *words]:
+                    record = Received(*origin, " ".join(words).encode())
+                    self._process.note_records("received", [record])
+                    self._records.put(record)
+
+
 def _run_blocking(process: Process, freeze: Callable[[], object]) -> None:
     client = {"kafka-python": _KafkaPython, "share": _ConfluentShare}.get(process.member.library, _Confluent)(process)
     while process.order() == RUN:
@@ -327,6 +393,8 @@ def run_in_own_process(number: int, member: Member, servers: str, notes_path: st
         try:
             if member.library == "aiokafka":
                 asyncio.run(run_aiokafka(process, freeze))
+            elif member.library in line_consumers.LIBRARIES:
+                _LineConsumer(process).run()
             else:
                 _run_blocking(process, freeze)
         except Exception as error:  # noqa: BLE001 - the judge reports it

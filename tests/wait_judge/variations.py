@@ -1,4 +1,4 @@
-"""Turns some of the plans into special tests: a rewind, a backlog, a wrong member count, or a share group."""
+"""Turns some of the plans into special tests: a rewind, a backlog, a wrong member count, a share group or a namesake."""
 
 from __future__ import annotations
 
@@ -6,21 +6,33 @@ import random
 from dataclasses import replace
 from typing import Any
 
+from tests.support import line_consumers
 from tests.wait_judge.plans import CHANGELOG, GROUP, OUTPUT, Member, Plan, Step, Write
 
 BACKLOG_RECORDS = 30
 _START, _CONSUMED, _PROBE = Step("start"), Step("wait_consumed"), Step("probe", "all")
 _WORK = Step("let_work", seconds=1)
 _READY = Step("wait_until_ready", "wait_for_group")
+_NAMESAKE_STREAM = 11799
+"""With this number, the seeds that the gate keeps for their bugs draw no namesake."""
 
 
 def vary(plan: Plan) -> Plan:
-    """Return the plan itself, or for about a third of the seeds a variation with a similar service."""
+    """Return the plan itself, or for about half of the seeds a variation with a similar service."""
+    draws = random.Random(f"namesake {_NAMESAKE_STREAM} {plan.seed}")
+    is_member = plan.service.selection != "assign"
+    plan = _namesake(draws, plan) if draws.random() < 0.4 and is_member else _special_test(plan)
+    return _for_line_consumer(plan) if plan.service.library in line_consumers.LIBRARIES else plan
+
+
+def _special_test(plan: Plan) -> Plan:
     draws = random.Random(f"variation {plan.seed}")
     if draws.random() < 0.6 or CHANGELOG in plan.topics:
         return plan
     variations = [_backlog]
-    if plan.service.group is not None:
+    if plan.service.library in line_consumers.LIBRARIES:
+        variations += [_rewind, _member_count]
+    elif plan.service.group is not None:
         variations += [_rewind, *([_own_reader] if plan.service.selection == "assign" else [_member_count, _share])]
     return draws.choice(variations)(draws, _with_members(replace(plan, bystander=None), paused_s=0))
 
@@ -36,6 +48,39 @@ def _sometimes(draws: random.Random, *steps: Step) -> tuple[Step, ...]:
 def _draw_backlog(draws: random.Random, plan: Plan) -> tuple[Write, ...]:
     partitions = draws.choice([plan.partitions, plan.partitions[:1]])
     return tuple(Write(draws.choice(partitions)) for _ in range(BACKLOG_RECORDS))
+
+
+def _namesake(draws: random.Random, plan: Plan) -> Plan:
+    """Another group starts whenever the service does. Both have the default client id, and differ in their reset."""
+    plan = _with_members(plan, client_id=None)
+    service = plan.service
+    reset = "latest" if service.reset == "earliest" else "earliest"
+    namesake = Member(service.library, "audit", None, "subscribe", service.partitions, reset)
+    # Only records from before the start show which group has begun where.
+    old_records = plan.old_records or tuple(Write(partition) for partition in service.partitions)
+    steps = [Step("start_together") if step == _START else step for step in plan.steps]
+    steps = [step for step in steps if step.action != "start_bystander"]
+    if steps[1] != _CONSUMED:
+        steps[1:1] = _sometimes(draws, _CONSUMED)
+    return replace(plan, bystander=namesake, old_records=old_records, steps=tuple(steps))
+
+
+def _for_line_consumer(plan: Plan) -> Plan:
+    """Leave out what the program of a library in another language cannot do."""
+    can = line_consumers.abilities_of(plan.service.library)
+
+    def possible(writes: tuple[Write, ...]) -> tuple[Write, ...]:
+        is_possible = [can.knows_transactions or write.how.startswith("acks") for write in writes]
+        return tuple(write if ok else Write(write.partition) for write, ok in zip(writes, is_possible, strict=True))
+
+    commit = "auto" if plan.service.commit == "auto" else "each"
+    plan = _with_members(plan, seek="", listener_s=0, paused_s=0, commit=commit)
+    other = plan.bystander
+    if other is not None and (other.group or not can.reads_without_group):
+        other = replace(other, group="audit", selection="subscribe", commit="auto")
+    steps = [replace(step, writes=possible(step.writes)) for step in plan.steps]
+    steps = [replace(step, detail="kill") if step.detail == "cancel" else step for step in steps]
+    return replace(plan, bystander=other, old_records=possible(plan.old_records), steps=tuple(steps))
 
 
 def _rewind(draws: random.Random, plan: Plan) -> Plan:

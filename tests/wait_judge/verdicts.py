@@ -18,7 +18,7 @@ EXCEPTIONS = {
     "stopped amid work": "The service stopped without closing its sockets, and may have fetched records left.",
     "fetches for nobody": "librdkafka goes on fetching after the application has stopped polling.",
     "moves after fetching": "aiokafka fetches while a slow listener runs, which then seeks or pauses.",
-    "namesake": "Another consumer of the topic has the client id of the service.",
+    "namesake": "Another consumer of the topic has the client id of the service, and one of them has joined no group.",
     "undiscovered topic": "A member of a classic group has not yet noticed a new topic that matches its pattern.",
     "not begun": "A process has not begun to read, so its partitions, isolation level and rebalance are unknown.",
     "own offsets": "With assign() and a seek, only a commit under its client id ties a process to a group's topic.",
@@ -101,10 +101,12 @@ class _Rules:
         return is_concurrent and bool(service.seek or service.paused_s)
 
     def has_namesake(self, topic: str) -> bool:
+        """Return True if the brokers may confuse the service with the bystander. They can tell members apart."""
         other = self.plan.bystander
         return (
             other is not None
             and topic in other.topics
+            and "assign" in (other.selection, self.service.selection)
             and other.client_id in {member.client_id for member in self.plan.members}
         )
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 import sys
 import time
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -25,15 +26,21 @@ def prepare(source: Path | None, bug: str | None) -> None:
         plant(bug)
 
 
-def judge_seed(seed: int, sockets: bool, explain: bool = False) -> dict[str, Any]:
-    """Return the verdicts of a seed, or the error that has prevented them, as JSON values."""
+def judge_seed(seed: int, libraries: Sequence[str], explain: bool = False) -> dict[str, Any]:
+    """Return the verdicts of a seed, or the error that has prevented them, as JSON values.
+
+    Args:
+        libraries: those that take turns on sockets; empty for the simulator.
+    """
     from tests.wait_judge.seeds import run_seed
     from tests.wait_judge.verdicts import judge
 
+    sockets = bool(libraries)
+    library = libraries[seed % len(libraries)] if sockets else "aiokafka"
     began = time.process_time()
-    result: dict[str, Any] = {"seed": seed, "sockets": sockets, "verdicts": [], "error": None}
+    result: dict[str, Any] = {"seed": seed, "sockets": sockets, "library": library, "verdicts": [], "error": None}
     try:
-        history = run_seed(seed, sockets=sockets)
+        history = run_seed(seed, sockets=sockets, library=library)
     except Exception as error:  # noqa: BLE001 - the other seeds go on, and the command reports it
         result["error"] = repr(error)
     else:

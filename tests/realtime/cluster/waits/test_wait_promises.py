@@ -8,9 +8,11 @@ from tests.wait_judge.verdicts import judge
 pytestmark = [pytest.mark.client, pytest.mark.long]
 
 
-@pytest.mark.parametrize("seed", [4, 17, 2, 31])
-def test_no_wait_ends_too_early(seed):
+@pytest.mark.parametrize(
+    ("library", "seed"), [("aiokafka", 4), ("kafka-python", 17), ("confluent-classic", 2), ("confluent-consumer", 31)]
+)
+def test_no_wait_ends_too_early(library, seed):
     """A busy machine can delay a wait, so only the simulated sample judges delays."""
-    verdicts = list(judge(run_seed(seed, sockets=True)))
+    verdicts = list(judge(run_seed(seed, sockets=True, library=library)))
     assert verdicts
     assert [verdict for verdict in verdicts if verdict.is_wrong and verdict.fault == "early"] == []
