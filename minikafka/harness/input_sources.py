@@ -18,8 +18,8 @@ from minikafka.harness.record_reader import (
     InputRecord,
     describe_second_topic,
     has_csv_header,
-    looks_like_record,
-    parse_topic_dump_or_plain_values,
+    parse_records_and_values,
+    partition_in_topic,
 )
 from minikafka.harness.template import fill_record_template
 from minikafka.harness.user_files import InvalidInput, read_bytes
@@ -42,7 +42,7 @@ class InputSource(Struct, frozen=True):
 
     Args:
         topic: None for every input topic.
-        lines: the values of a file, or the records of a dump.
+        lines: the values and the records of a file.
         line_numbers: where each of `lines` begins in `file`.
     """
 
@@ -106,20 +106,14 @@ def read_input_option(
                 "If this text is meant as a value, put it into a file"
             )
         return [InputSource(topic, rest)]
-    lines = parse_topic_dump_or_plain_values(
-        read_bytes(path, "--input"), str(path), "--input", keeps_arrays=keeps_arrays
+    lines = parse_records_and_values(
+        read_bytes(path, "--input"), str(path), "--input", has_schema=has_schema, keeps_arrays=keeps_arrays
     )
     if not lines:
         raise InvalidInput(f"--input: {path} has no records: write one value a line")
     if not has_schema:
         _refuse_decoded_records(lines, path)
     values = [line for _, line in lines[:2] if isinstance(line, str)]
-    if any(looks_like_record(value.encode()) for value in values) and not has_schema:
-        raise InvalidInput(
-            f'--input: {path} has "key" and "value" in its lines, so they may be whole records or only values. '
-            'For records, add "topic", "partition" and "offset" to the first line; '
-            "for values, load the file with: minikafka produce TOPIC --format value < FILE"
-        )
     if values and (path.suffix.lower() in (".csv", ".tsv") or has_csv_header(values)):
         logger.warning("--input: %s %s", path, CSV_NOTE)
     return [
@@ -151,9 +145,16 @@ def _group_by_topic(
                 raise InvalidInput(describe_second_topic(f"--input: line {number} of {path}", record.topic, first))
         yield topic, lines
         return
-    for name in sorted(named):
-        own = [(number, record) for number, record in records if (record.topic or min(named)) == name]
-        yield name, own
+    by_topic: dict[str, list[tuple[int, str | InputRecord]]] = {name: [] for name in sorted(named)}
+    for number, line in lines:
+        own = line.topic if isinstance(line, InputRecord) else ""
+        if not own and len(named) > 1:
+            raise InvalidInput(
+                f"--input: line {number} of {path} is not a record with a topic, but the other lines are of "
+                "several topics; load it from a file of its own"
+            )
+        by_topic[own or min(named)].append((number, line))
+    yield from by_topic.items()
 
 
 class RecordMaker:
@@ -181,7 +182,7 @@ class RecordMaker:
             return self._build_record(topic, line, is_template=False)
         self._counts[topic] += 1
         name = make_record_id(topic, self._counts.total())
-        if line.partition >= 0:
+        if partition_in_topic(line, topic) >= 0:
             partition = line.partition % self._topics[topic]
         elif line.key is not None:
             partition = partition_for_key(line.key, self._topics[topic])

@@ -42,6 +42,8 @@ _TIME_NAME = re.compile(r"(?i)time|date|^ts$|(?-i:[a-z]At$)|_at$")
 _REPLACEMENT = "\N{REPLACEMENT CHARACTER}".encode()
 _HAND_WRITTEN = {"key", "value", "headers", "topic", "partition", "timestamp_ms"}
 _OF_CONSUME = {*_HAND_WRITTEN, "offset", "key_schema", "value_schema"}
+_OF_KCAT = {*_POSITION, "tstype", "ts", "broker", "headers", "key", "payload", "key_error", "payload_error"}
+_FIELDS_OF_DUMPS: dict[str | None, Set[str]] = {"kcat": {*_OF_KCAT, "key_schema_id", "value_schema_id"}, "rpk": _OF_RPK}
 _DUMP_START = re.compile(
     rb'\{"topic": ?"[^"]*", ?"partition": ?\d+, ?"offset": ?\d+, ?(?:"timestamp_ms": ?-?\d+, ?"key"|"tstype")'
 )
@@ -74,32 +76,61 @@ class InputRecord(Struct, frozen=True):
     decoded: tuple[tuple[str, bytes], ...] = ()
 
 
-def parse_topic_dump_or_plain_values(
-    data: bytes, name: str, option: str, *, keeps_arrays: bool = False
+def parse_records_and_values(
+    data: bytes, name: str, option: str, *, has_schema: bool = False, keeps_arrays: bool = False
 ) -> Sequence[tuple[int, str | InputRecord]]:
-    """Return the records of a dump, or the plain values of any other file, with line numbers.
+    """Return the records and the plain values of a file, with line numbers. No field of a line is dropped.
 
     Args:
         name: the name of the file, for error messages.
-        keeps_arrays: an array is one value, unless it is a dump.
+        has_schema: "key" and "value" are the fields of an event, unless the line has a position too.
+        keeps_arrays: an array is one value, unless it has records.
 
     Raises:
-        InvalidInput: the file is not UTF-8, or a JSON document or a line of a dump is damaged.
+        InvalidInput: the file is not UTF-8, a JSON document is damaged, or a dump has a line that is not a record.
     """
     entries: list[Entry] = []
     mode: Any = "records" if _ARRAY_OF_OBJECTS.match(data) else "values"
     try:
         InputSplitter(name, mode, "write one value a line").split(data, entries, is_last=True)
         # The decision is for the whole file, so that a damaged record never passes as a value.
-        if any(is_dumped_record(entry) for _, entry in entries):
-            return [(line, parse_record(entry, f"line {line} of {name}")) for line, entry in entries]
+        if any(_is_printed_by_a_tool(entry) for _, entry in entries):
+            return [(line, _parse_whole_record(entry, f"line {line} of {name}")) for line, entry in entries]
         decode_text(data, name)
+        # `{"value": 21.5}` is an event, unless another line shows that the file has records.
+        if any(looks_like_record(entry) and (not has_schema or is_dumped_record(entry)) for _, entry in entries):
+            return [(line, _parse_record_or_value(entry, f"line {line} of {name}")) for line, entry in entries]
         if keeps_arrays:
             entries.clear()
             InputSplitter(name, "arrays", "write one value a line").split(data, entries, is_last=True)
     except InvalidInput as error:
         raise InvalidInput(f"{option}: {error}") from error
     return [(line, entry.decode()) for line, entry in entries]
+
+
+def _is_printed_by_a_tool(entry: bytes) -> bool:
+    """Return True for a line of a dump, even a damaged one, unless somebody has added a field to it."""
+    if not is_dumped_record(entry):
+        return False
+    names = _read_field_names(entry)
+    # An application can write the position, key and value of a failed record, too.
+    return not _foreign_fields(names) and (_detect_dump_tool(names) != "minikafka" or "timestamp_ms" in names)
+
+
+def _foreign_fields(names: Set[str]) -> Set[str]:
+    """Return the fields that a record does not have in the format of this line."""
+    return names - _FIELDS_OF_DUMPS.get(_detect_dump_tool(names), _OF_CONSUME)
+
+
+def _parse_whole_record(entry: bytes, where: str) -> InputRecord:
+    if foreign := _foreign_fields(_read_field_names(entry)):
+        problem = f"{where} is not a record: it has the unknown field {min(foreign)!r}"
+        raise InvalidInput(f"{problem}, although other lines are a dump; remove that field, or the line")
+    return parse_record(entry, where)
+
+
+def _parse_record_or_value(entry: bytes, where: str) -> str | InputRecord:
+    return parse_record(entry, where) if {"value"} <= _read_field_names(entry) <= _OF_CONSUME else entry.decode()
 
 
 def is_dumped_record(entry: bytes) -> bool:
@@ -115,13 +146,18 @@ def is_dumped_record(entry: bytes) -> bool:
 
 def looks_like_record(entry: bytes) -> bool:
     """Return True for `{"key": ..., "value": ...}`, which may also be an application's event."""
-    return {"key", "value"} <= _read_field_names(entry) <= _OF_CONSUME
+    return b'"key"' in entry and {"key", "value"} <= _read_field_names(entry) <= _OF_CONSUME
 
 
 def _read_field_names(entry: bytes) -> Set[str]:
     with suppress(msgspec.DecodeError, ValueError, RecursionError):
         return _decode_names(entry).keys()
     return set()
+
+
+def partition_in_topic(record: InputRecord, topic: str) -> int:
+    """Return the partition of a record, or -1. That of another topic says nothing about where a key belongs here."""
+    return record.partition if record.topic in ("", topic) else -1
 
 
 def describe_second_topic(where: str, topic: str, first_topic: str) -> str:

@@ -31,6 +31,7 @@ from minikafka.harness.record_reader import (
     is_dumped_record,
     looks_like_record,
     parse_record,
+    partition_in_topic,
 )
 from minikafka.harness.user_files import InvalidInput
 
@@ -190,8 +191,7 @@ class RecordParser:
             record.value,
             record.headers + self._format.headers,
             record.timestamp_ms,
-            # The partition in another topic says nothing about where a key belongs in this one.
-            record.partition if record.topic in ("", self._format.topic) else -1,
+            partition_in_topic(record, self._format.topic),
             number,
         )
 

@@ -16,7 +16,7 @@ from minikafka.cluster.internals import admin_of, metadata_image_of
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.input_sources import InputSource, RecordMaker, read_input_option
-from minikafka.harness.record_reader import InputRecord
+from minikafka.harness.record_reader import InputRecord, partition_in_topic
 
 RECORDS = 50
 """The number of records from a template."""
@@ -51,7 +51,7 @@ def read_initial_records(texts: Sequence[str], specs: Sequence[TopicSpec], parti
     sources = [replace(source, topic=source.topic or specs[0].name) for source in sources]
     topics = {spec.name: spec for spec in specs}
     for name in (str(source.topic) for source in sources):
-        needed = [line.partition + 1 for line in _records_from_topic_dumps(sources, name)]
+        needed = [partition_in_topic(line, name) + 1 for line in _records_from_topic_dumps(sources, name)]
         topics.setdefault(name, TopicSpec(name, max([partitions, *needed]), None))
     return StartInput(sources, list(topics.values()))
 
@@ -78,7 +78,7 @@ def _refuse_unfit_records(source: InputSource, partition_count: int, configs: Ma
     for number, line in zip(source.line_numbers, source.lines, strict=False):
         if not isinstance(line, InputRecord):
             continue
-        if line.partition >= partition_count:
+        if partition_in_topic(line, topic) >= partition_count:
             problem = write_rules.describe_missing_partition(topic, line.partition, partition_count)
             fix = "give the topic more partitions, or load the file with `minikafka produce --partitioner`"
             raise LineNotWritten(f"line {number} {problem}; {fix}. Nothing was written")

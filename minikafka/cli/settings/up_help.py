@@ -60,7 +60,7 @@ _CLUSTER = {
         ),
         "input": Help(
             "Load records into a topic before clients connect. The file contains one value "
-            "per line, or the output of `consume --format json`. Can be repeated.",
+            "per line, or records as `produce --format json` reads them. Can be repeated.",
             "TOPIC=@FILE",
         ),
         "import_from": Help(
