@@ -138,6 +138,11 @@ class SecurityPlan:
             self._kept.close()
 
     @property
+    def of_listeners(self) -> ClusterSecurity | None:
+        """The certificates and logins of the listeners; None if all are plaintext."""
+        return self._security
+
+    @property
     def is_secured(self) -> bool:
         """True if a listener has TLS or SASL."""
         return self._security is not None

@@ -253,8 +253,7 @@ class StandaloneBroker:
             message = "nothing is imported, because %s has logs: to import again, use a new directory"
             logger.warning(message, options.data)
         if options.data is not None:
-            has_login = security is not None and any(map(security.requires_login, security.listeners))
-            self._protection = ProtectionNote(options.data, config.explicit, requires_login=has_login, is_new=is_new)
+            self._protection = ProtectionNote(options.data, config.explicit, security, is_new=is_new)
             self._retention = RetentionNote(options.data, config.explicit, is_new=is_new)
             config = config.with_overrides(self._retention.inherited)
         new_node: Callable[..., Node] = Node
@@ -339,7 +338,7 @@ class StandaloneBroker:
             DataDirectoryRefused: a file in the data directory is damaged.
         """
         # The credentials of an earlier start must be gone before a client can use them.
-        self._node.refuses_clients = self._has_sasl
+        self._node.refuses_clients = self._admits_clients_late
         try:
             await self._node.start()
         except DamagedFile as error:
@@ -377,6 +376,8 @@ class StandaloneBroker:
             if not await metadata.wait_for_controller(deadline_ms):
                 raise TimeoutError(f"the voters elected no controller within {timeout_s:g} s")
             self._save_settings()
+            if self._admits_clients_late and not self._has_sasl:
+                await self._node.run_in_broker_context(self._node.admit_clients())
             return
         registered = loop.create_task(self._node.wait_until_ready(loop.time() + timeout_s))
         self.failed.add_done_callback(lambda _: registered.cancel())
@@ -390,16 +391,23 @@ class StandaloneBroker:
         self._save_settings()
         if self._has_sasl:
             await self._store_users()
+        if self._admits_clients_late:
             await self._node.run_in_broker_context(self._node.admit_clients())
         for note in describe_overridden_configs(self._node.broker, self.options.config):
             logger.warning("%s", note)
 
     def _save_settings(self) -> None:
+        if self._protection is not None:
+            self._protection.check_stored_users(self._node.broker.image)
         self.security.save_certificate_authority()
         if self._retention is not None:
             self._retention.save()
         if self._protection is not None:
             self._protection.save()
+
+    @property
+    def _admits_clients_late(self) -> bool:
+        return self._has_sasl or (self._protection is not None and self._protection.needs_stored_users)
 
     @property
     def _has_sasl(self) -> bool:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from minikafka.cluster.brokers import Brokers, initial_voters
 from minikafka.cluster.losses.loss_file import LossFile
 from minikafka.cluster.nodes.file_hosting import StoredCluster
@@ -11,23 +13,26 @@ from minikafka.core.base.config import LogConfig
 from minikafka.core.base.config_authorizer import STANDARD_AUTHORIZER, authorizer_config
 from minikafka.unpatched.files import Path
 
+if TYPE_CHECKING:
+    from minikafka.cluster.security.cluster_security import ClusterSecurity
 
-def open_folder(brokers: Brokers, voter_count: int | None, *, requires_login: bool) -> None:
+
+def open_folder(brokers: Brokers, voter_count: int | None, security: ClusterSecurity | None) -> None:
     """Lock the folder. A stored cluster keeps its own id, brokers, protection and retention."""
     files = brokers.files
     assert files is not None
     new = StoredCluster(brokers.cluster_id, brokers.ids, racks=brokers.racks(), controllers=brokers.controller_ids)
     voters = initial_voters(brokers.ids, brokers.controller_ids, voter_count)
     stored = files.lock_and_load_cluster(new, voters, are_voters_explicit=bool(voter_count or brokers.controller_ids))
-    _inherit_configs(brokers, files.path, requires_login=requires_login, is_new=not stored.runs)
+    _inherit_configs(brokers, files.path, security, is_new=not stored.runs)
     _inherit_nodes(brokers, stored)
     log_config = LogConfig.resolve(brokers.configs[brokers.ids[0]])
     brokers.loss_file = LossFile(files.path, brokers.losses, stored.runs, files.emptied, log_config)
 
 
-def _inherit_configs(brokers: Brokers, folder: Path, *, requires_login: bool, is_new: bool) -> None:
+def _inherit_configs(brokers: Brokers, folder: Path, security: ClusterSecurity | None, *, is_new: bool) -> None:
     explicit = brokers.configs[brokers.ids[0]].explicit
-    brokers.protection = ProtectionNote(folder, explicit, requires_login=requires_login, is_new=is_new)
+    brokers.protection = ProtectionNote(folder, explicit, security, is_new=is_new)
     if brokers.protection.has_acls and authorizer_config(explicit) is None:
         brokers.override_configs(STANDARD_AUTHORIZER)
     brokers.retention = RetentionNote(folder, brokers.given, is_new=is_new)

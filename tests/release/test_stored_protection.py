@@ -24,12 +24,21 @@ def root(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
     return tmp_path
 
 
-@pytest.mark.parametrize(("folder", "problem"), [("login", "required a login"), ("authorizer", "enforced ACLs")])
-def test_folder_of_an_earlier_release_opens_only_with_its_protection(root: Path, folder: str, problem: str) -> None:
-    with pytest.raises(RuntimeError, match=problem):
-        Cluster(1, data=root / folder).start()
-    with Cluster(1, data=root / folder, **OPTIONS[folder]) as cluster:
+def test_folder_of_an_earlier_release_opens_only_with_its_authorizer(root: Path) -> None:
+    with pytest.raises(RuntimeError, match="enforced ACLs"):
+        Cluster(1, data=root / "authorizer").start()
+    with Cluster(1, data=root / "authorizer", **OPTIONS["authorizer"]) as cluster:
         assert [record.value for record in cluster.records("orders")] == [b"tea"]
+
+
+async def test_folder_with_only_the_default_user_opens_without_a_login_but_keeps_its_acls(root: Path) -> None:
+    async with (
+        AsyncCluster(1, data=root / "login") as cluster,
+        AIOKafkaProducer(bootstrap_servers=cluster.bootstrap_servers) as producer,
+    ):
+        assert [record.value for record in cluster.records("orders")] == [b"tea"]
+        with pytest.raises(TopicAuthorizationFailedError):
+            await producer.send_and_wait("orders", b"cake")
 
 
 async def test_acls_that_allow_stored_in_an_earlier_release_are_enforced(root: Path) -> None:

@@ -13,6 +13,7 @@ import msgspec
 from minikafka.cli.serving.up_input import build_records
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
+from minikafka.cluster.nodes.data_directory import JSON_DAMAGE
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.partition_log import PartitionLog
@@ -57,7 +58,7 @@ def _topic_id(cluster: AsyncCluster, topic: str) -> str:
 
 
 def _read_hashes(path: Path) -> dict[str, list[str]]:
-    with suppress(OSError, msgspec.DecodeError, UnicodeError):
+    with suppress(OSError, *JSON_DAMAGE):
         return msgspec.json.decode(path.read_bytes(), type=dict[str, list[str]])
     return {}
 

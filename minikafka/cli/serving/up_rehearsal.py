@@ -39,7 +39,7 @@ def rehearse_restart(options: UpOptions, own_ports: Collection[int]) -> None:
         require_broker_folders_and_logs(folder, stored)
         cluster, _, _, config = up.check_options(options)
         explicit = brokers_of(cluster).configs[cluster.brokers[0]].explicit
-        ProtectionNote(folder, explicit, requires_login=security_of(cluster).requires_login, is_new=False)
+        ProtectionNote(folder, explicit, security_of(cluster).of_listeners, is_new=False)
         if options.exit_with is not None:
             up.make_process_liveness_check(options.exit_with)
         _check_ports(options, list(_needed_ports(cluster, options, config, stored.racks)), own_ports)

@@ -24,7 +24,7 @@ from minikafka.cluster.losses.ledger import merge_by_epoch
 from minikafka.cluster.losses.lost_batches import LostBatch
 from minikafka.cluster.losses.lost_markers import UnmarkedBatch
 from minikafka.cluster.losses.partition_losses import SavedPartition
-from minikafka.cluster.nodes.data_directory import refuse_directory_on_os_error, replace_file_durably
+from minikafka.cluster.nodes.data_directory import JSON_DAMAGE, refuse_directory_on_os_error, replace_file_durably
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -213,7 +213,7 @@ def _read(file: Path) -> _Stored | None:
         content = file.read_bytes()
     try:
         return msgspec.json.decode(content, type=_Stored)
-    except (msgspec.DecodeError, UnicodeError) as error:
+    except JSON_DAMAGE as error:
         raise _damaged(file, error) from error
 
 

@@ -13,6 +13,8 @@ from contextlib import closing, contextmanager, suppress
 from typing import Self
 from uuid import UUID
 
+import msgspec
+
 from minikafka.cluster.nodes.file_storage import FileStorage
 from minikafka.cluster.nodes.hosting import DataDirectoryDamaged, DataDirectoryRefused
 from minikafka.core.base.clock import Timer, TimerSource
@@ -24,6 +26,8 @@ from minikafka.unpatched.files import Path, os
 
 RETENTION_FILE = "retention.json"
 PROTECTION_FILE = "protection.json"
+JSON_DAMAGE = (msgspec.DecodeError, UnicodeError, RecursionError)
+"""What decoding one of these files raises if it is damaged."""
 _LOCK = ".lock"
 _META = "meta.properties"
 _CHECK_INTERVAL_S = 0.5

@@ -21,6 +21,7 @@ from minikafka.broker.net.network import Network
 from minikafka.broker.own_tasks import create_own_task
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.nodes.data_directory import (
+    JSON_DAMAGE,
     DataDirectory,
     close_to_other_users,
     refuse_directory_on_os_error,
@@ -88,7 +89,7 @@ def read_stored_cluster(folder: str | Path) -> StoredCluster | None:
         if CLUSTER_FILE in names:
             try:
                 return msgspec.json.decode(file.read_bytes(), type=StoredCluster)
-            except msgspec.DecodeError as error:
+            except JSON_DAMAGE as error:
                 message = f"{file} is damaged: {error}. Restore it from a backup"
                 raise DataDirectoryDamaged(message) from error
     if "meta.properties" in names:

@@ -1,16 +1,24 @@
 """`retention.json`: the configs of a data folder that decide what is deleted.
 
 Kafka reads them from the same server.properties at every start. Here they are options, and one
-start that leaves out `log.retention.ms=-1` would delete the old records for good.
+start that leaves out `log.retention.ms=-1` would delete the old records for good. A value that
+deletes sooner than the default applies only to the start that gives it, because it would go on
+deleting after its option is gone.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from math import inf
 
 import msgspec
 
-from minikafka.cluster.nodes.data_directory import RETENTION_FILE, refuse_directory_on_os_error, replace_file_durably
+from minikafka.cluster.nodes.data_directory import (
+    JSON_DAMAGE,
+    RETENTION_FILE,
+    refuse_directory_on_os_error,
+    replace_file_durably,
+)
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.core.base.config import BROKER_KEYS, ConfigError, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
@@ -35,6 +43,9 @@ _REMEMBERED = (
     "offsets.retention.minutes",
     "offsets.retention.check.interval.ms",
 )
+_NO_NUMBERS = ("log.cleanup.policy", "log.cleaner.enable")
+"""For all other remembered configs, a higher number keeps records longer, and a negative one has no limit."""
+_UNIT_MS = dict(zip(_RETENTION_TIME, (1, 60_000, 3_600_000), strict=True))
 _NO_EXPIRY = {"log.retention.ms": "-1", "offsets.retention.minutes": str(2**31 - 1)}
 """For a folder with data but without the file, whose earlier retention cannot be known."""
 
@@ -53,6 +64,29 @@ def merge_retention(remembered: Mapping[str, str], given: Mapping[str, str]) -> 
     has_other_time = any(given[name] != remembered.get(name) for name in _RETENTION_TIME if name in given)
     replaced = _RETENTION_TIME if has_other_time else ()
     return {name: text for name, text in remembered.items() if name not in replaced} | dict(given)
+
+
+def lasting_retention(configs: Mapping[str, str]) -> dict[str, str]:
+    """Return the configs without those that delete sooner than their defaults.
+
+    >>> lasting_retention({"log.retention.ms": "1000", "log.retention.hours": "999", "log.cleanup.policy": "compact"})
+    {'log.cleanup.policy': 'compact'}
+    """
+    unit = next((name for name in _RETENTION_TIME if name in configs), "")
+    return {
+        name: text
+        for name, text in configs.items()
+        if name in _NO_NUMBERS or not _deletes_sooner(unit if name in _RETENTION_TIME else name, configs)
+    }
+
+
+def _deletes_sooner(name: str, configs: Mapping[str, str]) -> bool:
+    def limit(name: str, text: str | None) -> float:
+        number = float(str(text))
+        return inf if number < 0 else number * _UNIT_MS.get(name, 1)
+
+    with_default = _RETENTION_TIME[-1] if name in _RETENTION_TIME else name
+    return limit(name, configs[name]) < limit(with_default, BROKER_KEYS[with_default].default)
 
 
 class RetentionNote:
@@ -74,9 +108,12 @@ class RetentionNote:
         given = {name: format_config_value(config[name]).strip() for name in _REMEMBERED if name in config}
         self._stored = None if is_new else self._read()
         self._is_unknown = self._stored is None and not is_new
-        self._in_force = merge_retention(_NO_EXPIRY if self._is_unknown else self._stored or {}, given)
-        self.inherited = {name: text for name, text in self._in_force.items() if name not in given}
-        units = [name for name in _RETENTION_TIME if name in self._in_force]
+        # Release 0.12.0 has stored every value.
+        earlier = _NO_EXPIRY if self._is_unknown else lasting_retention(self._stored or {})
+        in_force = merge_retention(earlier, given)
+        self._lasting = merge_retention(earlier, lasting_retention(given))
+        self.inherited = {name: text for name, text in in_force.items() if name not in given}
+        units = [name for name in _RETENTION_TIME if name in in_force]
         self._overrides_given_time = any(name in given for name in units) and units[0] not in given
         if is_new:
             self.save()
@@ -92,17 +129,17 @@ class RetentionNote:
                 if name not in _REMEMBERED:
                     raise ConfigError(f"{name} is not a config of retention")
                 BROKER_KEYS[name].parse(text)
-        except (msgspec.DecodeError, UnicodeError, ConfigError) as error:
+        except (*JSON_DAMAGE, ConfigError) as error:
             raise DataDirectoryRefused(
                 f"{self._file} is damaged: {error}. Delete it, and nothing expires until you set a retention again"
             ) from error
         return stored
 
     def save(self) -> None:
-        """Store the configs in force. Call this once the start has succeeded, so that a failed one changes nothing."""
-        if self._in_force != self._stored:
-            replace_file_durably(self._file, msgspec.json.format(msgspec.json.encode(self._in_force)))
-            self._stored = self._in_force
+        """Store the lasting configs. Call this once the start has succeeded, so that a failed one changes nothing."""
+        if self._lasting != self._stored:
+            replace_file_durably(self._file, msgspec.json.format(msgspec.json.encode(self._lasting)))
+            self._stored = self._lasting
         if not self.inherited:
             return
         listed = ", ".join(f"{name}={text}" for name, text in self.inherited.items())

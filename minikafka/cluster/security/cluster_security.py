@@ -119,6 +119,11 @@ class ClusterSecurity:
         wanted = self.configs_of(listener).ssl_client_auth("SSL")
         return wanted == "required" or (wanted == "requested" and authorizer_config(self.given) is not None)
 
+    @property
+    def accepts_default_user(self) -> bool:
+        """True if a listener for clients has SASL, and the start has named no user of its own."""
+        return self._plan.has_default_users and any(listener.name in self.logins for listener in self.listeners)
+
     def passwords_by_mechanism(self, listener: ClientListener) -> dict[str, Mapping[str, str]]:
         """Return the passwords, by user, for each mechanism of a listener that checks passwords."""
         logins = self.logins.get(listener.name)

@@ -40,6 +40,20 @@ def has_different_password(image: MetadataImage, mechanism: str, user: str, pass
     return stored is not None and not _is_for_password(stored, number, password)
 
 
+def has_only_default_user(image: MetadataImage, *, ignores_admin_api: bool) -> bool:
+    """Return True if the default user has a credential for its public password, and there is no other credential.
+
+    Args:
+        ignores_admin_api: only the credentials that starts have created count.
+    """
+    are_default = [
+        user in DEFAULT_USERS and _is_for_password(stored, mechanism, DEFAULT_USERS[user])
+        for (user, mechanism), stored in image.scram_credentials.items()
+        if not ignores_admin_api or stored.salt.startswith(_MARK)
+    ]
+    return bool(are_default) and all(are_default)
+
+
 def _is_for_password(stored: ScramCredential, mechanism: int, password: str) -> bool:
     return stored == scram_credential(mechanism, password.encode(), stored.salt, stored.iterations)
 

@@ -18,7 +18,33 @@ from tests.support.patience import PATIENCE_S
 from tests.support.processes import free_ports
 
 KEEP = {"log.retention.ms": "-1", "offsets.retention.minutes": "2147483647"}
-OFTEN = {"offsets.retention.check.interval.ms": 20, "log.retention.check.interval.ms": 20}
+OFTEN = {
+    "offsets.retention.check.interval.ms": 20,
+    "log.retention.check.interval.ms": 20,
+    "log.initial.task.delay.ms": 0,
+}
+SOONER = {
+    "log.retention.ms": "1000",
+    "log.retention.minutes": "10079",
+    "log.retention.hours": "167",
+    "log.retention.bytes": "1000000000000",
+    "log.retention.check.interval.ms": "200",
+    "log.initial.task.delay.ms": "0",
+    "log.cleaner.delete.retention.ms": "0",
+    "log.cleaner.min.cleanable.ratio": "0.01",
+    "log.cleaner.max.compaction.lag.ms": "1000",
+    "offsets.retention.minutes": "1",
+    "offsets.retention.check.interval.ms": "200",
+}
+LATER = {
+    "log.retention.minutes": "10081",
+    "log.retention.check.interval.ms": "9000000",
+    "log.cleaner.enable": "false",
+    "log.cleaner.delete.retention.ms": "900000000",
+    "log.cleaner.min.cleanable.ratio": "0.9",
+    "log.cleaner.min.compaction.lag.ms": "1000",
+    "offsets.retention.minutes": "20000",
+}
 
 
 def group(cluster):
@@ -39,13 +65,13 @@ def test_old_records_and_offsets_stay_until_a_start_gives_a_retention(
         (tmp_path / "retention.json").unlink()
     today_ms = brokers.wall_ms
     monkeypatch.setattr(brokers, "wall_ms", lambda: today_ms() + 10 * 86_400_000)
-    for config in ({**OFTEN, "log.initial.task.delay.ms": 0}, {}):
-        with Cluster(1, config, data=tmp_path) as cluster, group(cluster) as consumer:
+    for _ in range(2):
+        with Cluster(1, OFTEN, data=tmp_path) as cluster, group(cluster) as consumer:
             cluster.wait_until(lambda: not cluster.records("brief"), timeout=PATIENCE_S)  # retention has run
             assert consumer.committed([TopicPartition("orders", 0)])[0].offset == 1
             assert len(cluster.records("orders")) == 1
     assert len(own_messages(caplog)) == is_of_earlier_release
-    with Cluster(1, {"log.retention.hours": 168}, data=tmp_path) as cluster:
+    with Cluster(1, {"log.retention.hours": 168, **OFTEN}, data=tmp_path) as cluster:
         cluster.wait_until(lambda: not cluster.records("orders"), timeout=PATIENCE_S)
 
 
@@ -63,7 +89,12 @@ def test_failed_start_leaves_the_retention_as_it_was(tmp_path):
         ([{}, {}], {}),
         ([{"log.cleanup.policy": "compact", "num.partitions": 3}, {}, {}], {"log.cleanup.policy": "compact"}),
         ([{"replica.comparison.enable": False}, {}], {}),
-        ([{"log.retention.ms": -1}, {"log.retention.minutes": 5}, {}], {"log.retention.minutes": "5"}),
+        ([{"log.retention.ms": -1}, {"log.retention.hours": 200}, {}], {"log.retention.hours": "200"}),
+        ([{"log.retention.ms": -1}, {"log.retention.minutes": 5}], {}),
+        ([{"log.retention.ms": -1}, {"log.retention.minutes": 5}, {}], {"log.retention.ms": "-1"}),
+        ([LATER, {}], LATER),
+        ([LATER, SOONER, {}], LATER),
+        *[([{name: text}, {}], {}) for name, text in SOONER.items()],
         ([{"log.retention.hours": 1}, {"log.retention.ms": -1}, {"log.retention.hours": 1}], {}),
         ([{"log.retention.hours": 1, "log.retention.ms": -1}, {"log.retention.hours": 1}], {"log.retention.ms": "-1"}),
     ],
@@ -73,6 +104,22 @@ def test_start_inherits_the_retention_configs_for_which_it_has_no_other_value(tm
         note = RetentionNote(tmp_path, config, is_new=not number)
         note.save()
     assert note.inherited == inherited
+
+
+def test_limits_that_release_0_12_has_stored_delete_nothing_from_a_compacted_folder(tmp_path, monkeypatch):
+    with Cluster(1, {"log.cleanup.policy": "compact"}, data=tmp_path, topics=["stock"]) as cluster:
+        cluster.create_topic("brief", config={"cleanup.policy": "delete"})
+        for topic in ("stock", "brief"):
+            cluster.produce(topic, [("tea", "1"), ("cake", "2")])
+    (tmp_path / "retention.json").write_text(json.dumps(SOONER | {"log.cleanup.policy": "compact"}))
+    today_ms = brokers.wall_ms
+    monkeypatch.setattr(brokers, "wall_ms", lambda: today_ms() + 10 * 86_400_000)
+    with Cluster(1, data=tmp_path) as cluster:
+        assert json.loads((tmp_path / "retention.json").read_bytes()) == {"log.cleanup.policy": "compact"}
+        assert len(cluster.records("stock")) == 2
+    with Cluster(1, OFTEN, data=tmp_path) as cluster:
+        cluster.wait_until(lambda: not cluster.records("brief"), timeout=PATIENCE_S)  # retention has run
+        assert len(cluster.records("stock")) == 2
 
 
 @pytest.mark.parametrize("content", [b"", b"\xff", b'{"log.retention.ms": "soon"}', b'{"listeners": "PLAINTEXT://:1"}'])
@@ -96,7 +143,9 @@ async def test_single_broker_remembers_its_retention(tmp_path):
         finally:
             await broker.stop()
 
-    assert await retention_ms({"log.retention.minutes": "1"}) == await retention_ms({}) == 60_000
+    assert await retention_ms({"log.retention.minutes": "1"}) == 60_000
+    assert await retention_ms({}) == 168 * 3_600_000
+    assert await retention_ms({"log.retention.hours": "200"}) == await retention_ms({}) == 200 * 3_600_000
     (tmp_path / "retention.json").unlink()
     assert await retention_ms({}) == -1
 
