@@ -163,7 +163,27 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
                 held.pop(path, None)
     if held and (reasons := _describe_faults_without_effect(row)):
         unmet.append(f"{format_list(held)} {'was' if len(held) == 1 else 'were'} not tested. {reasons}")
-    return unmet
+        return unmet
+    untested = {path: _describe_untested_loss(experiment, row, path) for path in held}
+    return unmet + [f"{path} was not tested, because {reason}." for path, reason in untested.items() if reason]
+
+
+def _describe_untested_loss(experiment: Experiment, row: ExperimentRow, path: str) -> str | None:
+    """Return why no record could have been lost, with the fix, if the figure is a count of lost records that is 0."""
+    owner, name = _resolve_metric_path(row, path)
+    if name != "lost" or owner.lost:
+        return None
+    # For a command, only the series has the acknowledged records.
+    if not owner.acknowledged and not (owner is row and experiment.has_commands and any(row.series.acknowledged)):
+        return "no record was acknowledged. Correct the producer's settings, or let it write before the fault"
+    stops = [plan.stop for plan in experiment.producers if owner is row or owner is row.producers.get(plan.name)]
+    # A power loss or a lost disk also threatens the records that were written long before.
+    if row.faults and not any(fault.drops_data for fault in row.faults):
+        first_s = min(fault.at_s for fault in row.faults)
+        if all(stop is not None and stop <= first_s for stop in stops):
+            who = "every producer" if owner is row else "the producer"
+            return f"{who} had stopped before the first fault, at {first_s:.1f} s. Give it a later stop, or none"
+    return None
 
 
 def _describe_faults_without_effect(row: ExperimentRow) -> str:

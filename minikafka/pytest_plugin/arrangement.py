@@ -16,10 +16,11 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import broker_faults_of, brokers_of, schema_registry_of, waits_of
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.core.metadata.image import MetadataImage
-from minikafka.faults import DropConnects, FailSchemaRegistry, Fault, LinkFault, NetworkPartition, Pause
+from minikafka.faults import DropConnects, Fault, LinkFault, NetworkPartition, Pause
 
 if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.schema_registry.registry_server import RemainingFault
 
 
 class Arrangement(Struct, frozen=True):
@@ -38,7 +39,7 @@ class Arrangement(Struct, frozen=True):
     certificates: dict[int, tuple[Mapping[str, bytes], bool]]
     callbacks: tuple[Callable[[Fault], None], ...]
     is_registry_stopped: bool
-    registry_failure: FailSchemaRegistry | None
+    registry_failure: RemainingFault | None
     registry_users: Mapping[str, str] | None
 
 
@@ -104,8 +105,7 @@ async def _put_registry_back(cluster: AsyncCluster, saved: Arrangement) -> None:
     server.set_users(saved.registry_users)
     if server.faults.remaining != saved.registry_failure:
         server.faults.clear_fault()
-        if saved.registry_failure is not None:
-            await saved.registry_failure.apply(registry)
+        server.faults.remaining = saved.registry_failure
     if server.is_running == saved.is_registry_stopped:
         await (registry.stop_schema_registry if server.is_running else registry.start_schema_registry)()
 

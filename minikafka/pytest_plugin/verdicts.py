@@ -1,4 +1,4 @@
-"""Fails a test whose `fail_next` or `lose_response` never fired, or that wrote to an earlier test's cluster.
+"""Fails a test with a fault that never fired, or that wrote to an earlier test's cluster.
 
 Every pytest run has these hooks, so they import nothing until a cluster exists.
 """
@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.cluster.faults.unfired_faults import DueFault
 
 _STRAY_ADVICE = (
     "The records did not reach this test's cluster. Create and close the client in each test, or use one cluster "
@@ -27,8 +27,8 @@ class Verdicts:
     def __init__(self) -> None:
         self._passed: list[pytest.Item] = []
         self._deselected: list[pytest.Item] = []
-        self._of_fixtures: set[ActiveFault] = set()
-        self._of_test: list[ActiveFault] = []
+        self._of_fixtures: set[DueFault] = set()
+        self._of_test: list[DueFault] = []
         self._watches_writes = False
 
     def pytest_deselected(self, items: Sequence[pytest.Item]) -> None:
@@ -36,8 +36,9 @@ class Verdicts:
         self._deselected += items
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_setup(self) -> None:
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
         """Forget what has happened before this test."""
+        _waive(self._new_unfired_faults(_shared_clusters(item.config)))
         self._of_test = []
         self._watches_writes = False
         _take_writers()
@@ -63,7 +64,7 @@ class Verdicts:
     @pytest.hookimpl(trylast=True)
     def pytest_runtest_teardown(self, item: pytest.Item) -> None:
         """Fail a passed test for its unfired faults, and for what its fixtures have written at their end."""
-        _fail_for_unfired(self._of_test)
+        _fail_for_unfired(_waive(self._of_test))
         if self._watches_writes:
             from minikafka.pytest_plugin.cluster_lifetime import SESSION_OWNER
 
@@ -76,7 +77,7 @@ class Verdicts:
         if request.scope == "function":
             yield
             return
-        faults: list[ActiveFault] = []
+        faults: list[DueFault] = []
         # This runs after the fixture's own teardown, which is registered later.
         request.addfinalizer(partial(self._judge_fixture, request, faults, len(self._passed)))
         before = self._new_unfired_faults(_shared_clusters(request.config))
@@ -84,9 +85,10 @@ class Verdicts:
         faults += [fault for fault in self._new_unfired_faults(_shared_clusters(request.config)) if fault not in before]
         self._of_fixtures.update(faults)
 
-    def _judge_fixture(self, request: pytest.FixtureRequest, faults: list[ActiveFault], first_passed: int) -> None:
+    def _judge_fixture(self, request: pytest.FixtureRequest, faults: list[DueFault], first_passed: int) -> None:
         self._of_fixtures.difference_update(faults)
-        if not any(fault.must_fire for fault in faults) or _has_uncollected_tests(request):
+        problems = _waive(faults)
+        if not problems or _has_uncollected_tests(request):
             return
         # Any test that has not passed in this process, and with this value of the fixture, might have met the fault.
         users = {
@@ -95,16 +97,17 @@ class Verdicts:
             if request.fixturename in getattr(item, "fixturenames", ()) and request.node in item.listchain()
         }
         if users and users.issubset(self._passed[first_passed:]):
-            _fail_for_unfired(faults, f"in the fixture {request.fixturename}, ")
+            _fail_for_unfired(problems, f"in the fixture {request.fixturename}, ")
 
-    def _new_unfired_faults(self, clusters: Iterable[Any]) -> list[ActiveFault]:
+    def _new_unfired_faults(self, clusters: Sequence[Any]) -> list[DueFault]:
         """Return the faults that still have to fire, and that no wider fixture has added."""
-        if "minikafka.broker.requests.fault_rules" not in sys.modules:
+        if not clusters:
             return []
+        from minikafka.cluster.faults.unfired_faults import unfired_faults
         from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 
-        faults = (fault for cluster in clusters if not is_existing_cluster(cluster) for fault in cluster.faults)
-        return [fault for fault in faults if fault.must_fire and fault not in self._of_fixtures]
+        own = (getattr(cluster, "_cluster", cluster) for cluster in clusters if not is_existing_cluster(cluster))
+        return [fault for cluster in own for fault in unfired_faults(cluster) if fault not in self._of_fixtures]
 
 
 def _shared_clusters(config: pytest.Config) -> list[Any]:
@@ -135,6 +138,14 @@ def _fail_for_writers(writers: Sequence[tuple[str, str]]) -> None:
         pytest.fail("\n".join([*lines, _STRAY_ADVICE]), pytrace=False)
 
 
-def _fail_for_unfired(faults: Iterable[ActiveFault], place: str = "") -> None:
-    if problems := [place + fault.explain_unfired() for fault in faults if fault.must_fire]:
-        pytest.fail("\n".join(problems), pytrace=False)
+def _waive(faults: Iterable[DueFault]) -> list[str]:
+    """Keep the faults from counting against a later test, and return the messages of those that have not fired."""
+    unfired = [fault for fault in faults if fault.must_fire]
+    for fault in unfired:
+        fault.must_fire = False
+    return [fault.explain_unfired() for fault in unfired]
+
+
+def _fail_for_unfired(problems: Sequence[str], place: str = "") -> None:
+    if problems:
+        pytest.fail("\n".join(place + problem for problem in problems), pytrace=False)

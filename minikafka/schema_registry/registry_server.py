@@ -38,7 +38,7 @@ from minikafka.unpatched import asyncio
 from minikafka.unpatched.debuggers import keep_running_at_breakpoints
 
 _PHRASES = {status.value: status.phrase for status in HTTPStatus if status >= 400}
-__all__ = ["PausingThread", "RegistryFaults", "SchemaRegistryServer"]
+__all__ = ["PausingThread", "RegistryFaults", "RemainingFault", "SchemaRegistryServer"]
 
 CONTENT_TYPE = "application/vnd.schemaregistry.v1+json"
 _PRODUCED = (CONTENT_TYPE, "application/vnd.schemaregistry+json", "application/json")
@@ -55,21 +55,51 @@ by their reference counts when the work ends.
 SHUTDOWN_SECONDS = 1.0
 """Time that running requests get when the server closes."""
 
+_UNFIRED_MAX = 100
+
 T = TypeVar("T")
 
 
-@dataclass(slots=True)
-class _Failure:
-    status: int | None
-    delay_s: float | None
-    left: float
+@dataclass(eq=False, slots=True)
+class ActiveRegistryFault:
+    """One call of `fail_schema_registry`.
+
+    Attributes:
+        must_fire: True if the call has `times`, until a request has met the fault or the test has waived it.
+    """
+
+    cause: FailSchemaRegistry
+    must_fire: bool
+
+    def explain_unfired(self) -> str:
+        """Return the message for a test that has ended while `must_fire` is true."""
+        given = {"status": self.cause.status, "delay": self.cause.delay, "times": self.cause.times}
+        arguments = ", ".join(f"{name}={value}" for name, value in given.items() if value is not None)
+        return (
+            f"fail_schema_registry({arguments}) never fired, so the test has not met this fault. Let a client send a "
+            "request after the call; it sends none for a schema in its cache. If the fault need not fire, call "
+            "heal_schema_registry()."
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class RemainingFault:
+    """A fault, and the number of requests that it has yet to affect, which is at least 1."""
+
+    fault: ActiveRegistryFault
+    requests: float
 
 
 class RegistryFaults:
-    """The fault of one registry. A registry has at most one at a time."""
+    """The fault of one registry. A registry has at most one at a time.
+
+    Attributes:
+        remaining: the fault for the next requests. Assign an earlier value to put that fault back.
+    """
 
     def __init__(self) -> None:
-        self._failure: _Failure | None = None
+        self.remaining: RemainingFault | None = None
+        self._with_times: list[ActiveRegistryFault] = []
         self._healed = asyncio.Event()
 
     def fail_or_delay_requests(
@@ -88,31 +118,18 @@ class RegistryFaults:
             raise ValueError(f"delay must be above 0 seconds and finite, not {delay}")
         if times is not None and times < 1:
             raise ValueError(f"times must be at least 1, not {times}")
-        self._failure = _Failure(status, delay, math.inf if times is None else times)
+        fault = ActiveRegistryFault(FailSchemaRegistry(status, delay, times), must_fire=times is not None)
+        self._with_times = [*self.unfired, fault][-_UNFIRED_MAX:]
+        self.remaining = RemainingFault(fault, math.inf if times is None else times)
 
     @property
-    def is_active(self) -> bool:
-        """True if the next request fails or is delayed."""
-        return self._failure is not None and self._failure.left >= 1
-
-    @property
-    def status_and_delay(self) -> tuple[int | None, float | None]:
-        """What the latest fault does to a request."""
-        return (None, None) if self._failure is None else (self._failure.status, self._failure.delay_s)
-
-    @property
-    def remaining(self) -> FailSchemaRegistry | None:
-        """The fault for the requests that it has yet to affect."""
-        failure = self._failure
-        if failure is None or failure.left < 1:
-            return None
-        return FailSchemaRegistry(
-            failure.status, failure.delay_s, None if failure.left == math.inf else int(failure.left)
-        )
+    def unfired(self) -> list[ActiveRegistryFault]:
+        """The faults whose `must_fire` is true, including the latest ones that were ended or replaced."""
+        return [fault for fault in self._with_times if fault.must_fire]
 
     def clear_fault(self) -> None:
         """End the fault. Requests that wait continue without an error."""
-        self._failure = None
+        self.remaining = None
         self._healed.set()
         self._healed = asyncio.Event()
 
@@ -122,14 +139,16 @@ class RegistryFaults:
         Raises:
             RegistryError: the request fails.
         """
-        failure = self._failure
+        remaining = self.remaining
         healed = self._healed
-        if failure is None or failure.left < 1:
+        if remaining is None:
             return
-        failure.left -= 1
-        if failure.delay_s is not None:
+        self.remaining = RemainingFault(remaining.fault, remaining.requests - 1) if remaining.requests > 1 else None
+        remaining.fault.must_fire = False
+        failure = remaining.fault.cause
+        if failure.delay is not None:
             with suppress(TimeoutError):
-                async with asyncio.timeout(failure.delay_s):
+                async with asyncio.timeout(failure.delay):
                     await healed.wait()
         if failure.status is not None and not healed.is_set():
             raise RegistryError(failure.status, _PHRASES[failure.status])

@@ -16,6 +16,7 @@ from minikafka.sim.acked_losses import first_acked_loss
 from minikafka.sim.rules.subjects import Problem
 
 if TYPE_CHECKING:
+    from minikafka.core.metadata.image import MetadataImage
     from minikafka.sim.model.partition_model import PartitionModel
     from minikafka.sim.simulation import Simulation
 
@@ -69,7 +70,7 @@ def _unreadable_records(simulation: Simulation, topic: str) -> Iterator[tuple[Re
         return
     stored_values = {(r.partition, r.offset): r.value for r in simulation.records(topic, isolation="read_uncommitted")}
     starts = _log_start_offsets(simulation, topic)
-    for record in simulation.acked(topic):
+    for record in simulation.acked(topic, acks=-1):
         position = (record.partition, record.offset)
         is_deleted = record.offset < starts[record.partition]  # retention, or DeleteRecords
         if not is_deleted and stored_values.get(position) != record.value:
@@ -109,7 +110,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
                 return Problem(text, TopicPartition(topic, record.partition), record.offset)
         promised: dict[tuple[int, int], object] = {}
         models = _partition_models(simulation, topic)
-        for record in simulation.acked(topic):
+        for record in simulation.acked(topic, acks=-1):
             position = (record.partition, record.offset)
             partition = models.get(record.partition)
             may_have_lost = partition is not None and partition.may_have_lost_record_at(record.offset)
@@ -134,11 +135,16 @@ def replicas_agree(simulation: Simulation) -> str | None:
     return None
 
 
-def _topic_names(simulation: Simulation) -> list[str]:
+def require_model_image(simulation: Simulation) -> MetadataImage:
+    """Return the committed metadata; raise RuntimeError if the run has no model."""
     image = simulation.invariants.model.image
     if image is None:
-        raise RuntimeError("this check needs the records that check_invariants=False does not keep: remove that option")
-    return sorted(image.topics)
+        raise RuntimeError("this call needs the records that check_invariants=False does not keep: remove that option")
+    return image
+
+
+def _topic_names(simulation: Simulation) -> list[str]:
+    return sorted(require_model_image(simulation).topics)
 
 
 def _offsets_without_records(simulation: Simulation, topic: str, index: int) -> set[int]:

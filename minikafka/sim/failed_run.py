@@ -148,7 +148,8 @@ class FailedRun:
         """Yield the values at an offset: a lost one, acknowledged ones, and then those in broker logs."""
         if self.loss is not None and (self.loss.partition, self.loss.record.offset) == (partition, offset):
             yield self.loss.record.value or b""
-        for record in self.simulation.acked(partition.topic, acks=1):
+        image = self.simulation.invariants.model.image
+        for record in self.simulation.acked(partition.topic) if image and partition.topic in image.topics else ():
             if (record.partition, record.offset) == (partition.partition, offset):
                 yield record.value or b""
         for expected in self.simulation.invariants.model.partitions.values():

@@ -24,7 +24,6 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.applications.application_watch import ApplicationWatch
 from minikafka.sim.assert_values import forget_failed_asserts, show_assert_values
 from minikafka.sim.engine.loop import SimLoop
-from minikafka.sim.engine.sim_errors import IdleFault
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.engine.virtual_run import Outcome, simulate
 from minikafka.sim.failed_run import FailedRun, one_line_error_summary
@@ -283,27 +282,10 @@ async def _run_and_shut_down(scenario: Scenario, run: FailedRun, applications: A
     value = await _call_scenario(scenario, simulation)
     if not simulation.has_own_verdict:
         applications.raise_for_dead_task()  # before the end of the cluster, which any application may die of
-        _raise_for_idle_fault(simulation)
+        simulation.idle_faults.raise_for_idle_fault()
     run.capture_loss()  # for the picture
     await simulation.end()
     return value
-
-
-def _raise_for_idle_fault(simulation: Simulation) -> None:
-    """Raise `IdleFault` if a fault has never acted."""
-    if not simulation.random_faults:
-        return  # a shrunk test can end before its faults have a target
-    for rule in simulation.cluster.faults:
-        if rule.must_fire:
-            raise IdleFault(rule.explain_unfired())
-    network = simulation.network
-    if network.missing_hosts:
-        name, fault = next(iter(network.missing_hosts.items()))
-        hosts = ", ".join(host for host in network.hosts if host not in network.missing_hosts)
-        raise IdleFault(
-            f"the fault {fault.name} names the host {name!r}, which never existed. Correct the name, or "
-            f"create the host with s.host({name!r}). The hosts are {hosts}"
-        )
 
 
 def _call_scenario(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:

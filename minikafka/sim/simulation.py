@@ -31,12 +31,13 @@ from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CrashMode, ElectLeader, FailedStart, Fault, Restart, Stop
-from minikafka.sim.checks import UserCheck
+from minikafka.sim.checks import UserCheck, require_model_image
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import NS, Host
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.sim_network import SimNetwork
+from minikafka.sim.idle_faults import IdleFaults
 from minikafka.sim.model.log_chains import intact_end_offsets
 from minikafka.sim.rules.all_rules import ALL_RULES
 from minikafka.sim.rules.answer_rules import AckedRecords
@@ -308,7 +309,8 @@ class Simulation:
         self._chaos: list[asyncio.Task[None]] = []
         self._called: list[asyncio.Task[None]] = []
         self._found: dict[object, list[Record]] | None = None
-        self.on_fault.append(self._permit_requested_election)
+        self.idle_faults = IdleFaults(self)
+        self.on_fault.extend((self._permit_requested_election, self.idle_faults.on_fault))
 
     def _permit_requested_election(self, fault: Fault) -> None:
         if isinstance(fault, ElectLeader) and fault.unclean:
@@ -438,18 +440,23 @@ class Simulation:
         if answer.api_key == ApiKey.PRODUCE and answer.response is not None:
             self._acked.add_from_produce_response(answer)
 
-    def acked(self, topic: str, *, acks: int = -1) -> list[Record]:
+    def acked(self, topic: str, *, acks: int = 1) -> list[Record]:
         """Return the records of a topic that brokers have acknowledged, oldest response first.
 
         If the topic was deleted and created again, only records of the new one are returned.
 
         Args:
-            acks: -1 returns records sent with acks=all, 1 also those sent with acks=1.
+            acks: 1 returns all acknowledged records, and -1 only those sent with acks=all.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION if the topic does not exist.
+            RuntimeError: the run has `check_invariants=False`, and therefore keeps no such records.
         """
-        image = self.invariants.model.image
-        known = None if image is None else image.topics.get(topic)
+        if acks not in (1, -1):
+            raise ValueError(f"acks must be 1 for all acknowledged records, or -1 for acks=all, not {acks}")
+        known = require_model_image(self).topics.get(topic)
         if known is None:
-            return []
+            raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"there is no topic {topic!r}")
         topic_id = known.topic_id
         return self._read_cached((topic, acks), lambda: self._acked.records_of_topic(topic, topic_id, acks))
 
@@ -581,7 +588,8 @@ class Simulation:
         """Cause a fault or call a function at a virtual time: `s.at(4.5, faults.Crash(2, "power"))`.
 
         A fault that is impossible at that time has no effect, for example the restart of a
-        broker that is up. The timeline shows a note then. Any other exception fails the run.
+        broker that is up. The timeline shows a note then. Any other exception fails the run, and so
+        does a fault whose topic never exists, or whose host never runs anything.
         A coroutine function runs until it ends, or until `chaos` or `calm` repairs all faults.
 
         Args:
@@ -593,7 +601,7 @@ class Simulation:
             TypeError: `function` is not callable.
         """
         name = getattr(function, "__qualname__", repr(function))
-        is_fault = isinstance(function, Fault)
+        fault = function if isinstance(function, Fault) else None
         if isinstance(function, Fault):
             function = partial(self._apply_fault, function)
         if not callable(function):
@@ -607,7 +615,8 @@ class Simulation:
             except Violation as violation:
                 self.loop.abort_run(violation)
             except Exception as error:  # noqa: BLE001 - a wrong call must end the run
-                if _is_impossible_fault(error, is_fault=is_fault):
+                if _is_impossible_fault(error, is_fault=fault is not None):
+                    self.idle_faults.on_impossible_fault(fault)
                     self.note(f"{name} has no effect: {error}")
                     return
                 failure = SimError(f"s.at({seconds}, {name}): {type(error).__name__}: {error}")
@@ -646,9 +655,12 @@ class Simulation:
             kinds: the kinds of faults, for example `sim.kill`, `sim.partition`; or `*sim.ALL_KINDS`. Without kinds,
                 only the faults of `at` happen.
             every: shortest and longest time between two faults, in virtual seconds.
-            until: end of the faults, in virtual seconds since the start of the run.
+            until: end of the faults, in virtual seconds since the start of the run. The run fails if
+                that leaves no time for a fault.
         """
         _check_chaos_arguments(kinds, every)
+        if kinds:
+            self.idle_faults.on_chaos(self.now + min(every), until)
         if not self.random_faults:
             kinds = ()
         task: asyncio.Task[None] = self.loop.create_task(self._inject_random_faults(kinds, every, until))

@@ -19,6 +19,7 @@ from minikafka.core.wire.versions import ApiKey
 # Requests that ask for topics or partitions without naming them all.
 _OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
 _SPENT_MAX = 10
+_ENDED_UNFIRED_MAX = 100
 
 
 class ActiveFault:
@@ -34,7 +35,7 @@ class ActiveFault:
         self.rule = rule
         self.number = number
         self.firings = 0
-        # True until a rule of `fail_next` or `lose_response` has fired, or its test has removed or inspected it.
+        # True until a rule of `fail_next` or `lose_response` has fired, or its test has called `remove` or read `fired`.
         self.must_fire = False
         self.released = False
         # `check` sets this if it has killed the client, whose held requests must not arrive.
@@ -48,7 +49,7 @@ class ActiveFault:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.remove()
+        self._remove(self)  # the block limits when the rule can fire, and does not waive it
 
     def remove(self) -> None:
         """Remove the rule and release the requests that it holds. Further calls do nothing."""
@@ -170,6 +171,7 @@ class FaultRules:
     ) -> None:
         self.active: tuple[ActiveFault, ...] = ()
         self.spent: tuple[ActiveFault, ...] = ()
+        self._ended_unfired: tuple[ActiveFault, ...] = ()
         self._on_first_firing = on_first_firing
         self._generator = generator
         self._count = 0
@@ -196,7 +198,15 @@ class FaultRules:
         """Remove a rule, and release the requests that it holds."""
         self.active = tuple(other for other in self.active if other is not fault)
         self.spent = tuple(other for other in self.spent if other is not fault)
+        if fault.must_fire:
+            earlier = (other for other in self._ended_unfired if other.must_fire and other is not fault)
+            self._ended_unfired = (*earlier, fault)[-_ENDED_UNFIRED_MAX:]
         fault.release_held_requests()
+
+    @property
+    def unfired(self) -> list[ActiveFault]:
+        """The rules whose `must_fire` is true, including the latest ones that were removed."""
+        return [fault for fault in dict.fromkeys((*self._ended_unfired, *self.active)) if fault.must_fire]
 
     def clear(self) -> None:
         """Remove all rules."""

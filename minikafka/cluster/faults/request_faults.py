@@ -110,7 +110,7 @@ class RequestFaults:
 
     def clear(self) -> None:
         """Remove all rules, and release the requests that they are holding."""
-        for fault in self:
+        for fault in () if self._traffic.rules is None else self._traffic.rules.unfired:
             fault.must_fire = False
         self.end_all()
 
@@ -144,7 +144,7 @@ class RequestFaults:
         `partition`, only these partitions of a request fail.
 
         With a pytest fixture and in a simulation, the test fails if the fault never fires, unless you
-        remove it or read its `fired`.
+        call its `remove` or read its `fired`. A `with` block removes the fault at its end, but does not waive it.
 
         Args:
             api: name of the API, for example "Produce"; None matches every API.

@@ -186,6 +186,7 @@ class Host:
         program: the coroutine function that runs after each restart.
         powered: False between a power loss and the restart; the machine sends nothing then.
         crashed_ns: virtual time of the last crash; -1 before the first one.
+        was_used: True if a task or a callback has ever been given to the machine.
         skew_ns: how far the wall clock is ahead. The monotonic clock is never skewed.
     """
 
@@ -197,6 +198,7 @@ class Host:
         self.disk: PowerLoss | None = None
         self.on_crash: list[Callable[[], None]] = []
         self.powered = True
+        self.was_used = False
         self.crashed_ns = -1
         self.skew_ns = 0
         self.incarnation = Incarnation(self, 1)
@@ -212,6 +214,7 @@ class Host:
 
     def context(self) -> contextvars.Context:
         """Return a new context whose callbacks run on this host until its next crash."""
+        self.was_used = True
         context = contextvars.Context()
         context.run(HOST.set, self.incarnation)
         return context

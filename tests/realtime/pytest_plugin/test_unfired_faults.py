@@ -1,4 +1,4 @@
-"""A `fail_next` or `lose_response` that never fires fails its test, or the fixture that has added it."""
+"""A fault that never fires fails its test, or the fixture that has added it."""
 
 import pytest
 
@@ -52,6 +52,74 @@ def test_order(kafka_session):
 def test_menu():
     pass
 """
+
+
+IN_BLOCKS_AND_OF_THE_REGISTRY = """
+from urllib.error import HTTPError
+from urllib.request import urlopen
+import pytest
+
+@pytest.fixture(scope="session")
+def kafka_session_options():
+    return {"brokers": 1, "schema_registry": True}
+
+def meet_error(kafka):
+    with pytest.raises(HTTPError, match="503"):
+        urlopen(kafka.schema_registry_url + "/subjects")
+
+def test_wrong_block(kafka_session):
+    with kafka_session.fail_next("Produce", "INVALID_RECORD"):
+        pass
+
+def test_wrong_registry(kafka_session):
+    kafka_session.fail_schema_registry(503, times=1)
+
+def test_wrong_replaced(kafka_session):
+    kafka_session.fail_schema_registry(429, times=1)
+    kafka_session.fail_schema_registry(503, times=2)
+    meet_error(kafka_session)
+
+def test_skipped(kafka_session):
+    kafka_session.fail_schema_registry(503, times=1)
+    with kafka_session.fail_next("Produce", "INVALID_RECORD"):
+        pytest.skip()
+
+def test_waived(kafka_session):
+    with kafka_session.fail_next("Produce", "INVALID_RECORD") as fault:
+        kafka_session.fail_schema_registry(503, times=1)
+    assert fault.fired == 0
+    kafka_session.heal_schema_registry()
+    kafka_session.fail_schema_registry(503)
+
+class TestWithFixture:
+    @pytest.fixture(scope="class", autouse=True)
+    @classmethod
+    def error(cls, kafka_session):
+        kafka_session.fail_schema_registry(503, times=1)
+
+    def test_without_registry(self, kafka_session):
+        kafka_session.create_topic("orders")
+
+    @pytest.mark.parametrize("again", range(2))
+    def test_with_registry(self, kafka_session, again):
+        meet_error(kafka_session)
+"""
+
+
+def test_fault_in_a_block_or_of_the_registry_fails_only_the_test_that_has_not_met_it(pytester):
+    pytester.makepyfile(test_shop=IN_BLOCKS_AND_OF_THE_REGISTRY)
+    result = pytester.runpytest_subprocess("-pno:asyncio")
+    result.assert_outcomes(passed=7, errors=3, skipped=1)
+    result.stdout.fnmatch_lines(
+        [
+            "*teardown of test_wrong_block*",
+            "fail_next('Produce', error='INVALID_RECORD', times=1) never fired*",
+            "*teardown of test_wrong_registry*",
+            "fail_schema_registry(status=503, times=1) never fired*",
+            "*teardown of test_wrong_replaced*",
+            "fail_schema_registry(status=429, times=1) never fired*",
+        ]
+    )
 
 
 def test_each_fixture_reports_the_unfired_fault_of_a_passed_test(pytester):

@@ -40,6 +40,22 @@ def test_expectation_fails_if_the_load_ends_before_the_election():
     assert unmet.startswith("lost was not tested. The load ended before the cluster had reacted to a fault (broker ")
 
 
+@pytest.mark.parametrize(
+    ("producer", "fault", "reason"),
+    [
+        ("stop = 0.5", 'do = "crash", broker = "leader of orders-0", seconds = 1', "every producer had stopped before"),
+        ("stop = 1.5", 'do = "crash", broker = "leader of orders-0", seconds = 1', None),
+        ("stop = 0.5", 'do = "crash", broker = "leader of orders-0", mode = "power", seconds = 1', None),
+        ("record_bytes = 2_000", 'do = "crash", broker = "leader of orders-0", seconds = 1', "no record was acknowledged"),
+    ],
+)
+def test_no_loss_is_expected_in_vain_if_no_record_was_at_risk(producer, fault, reason):
+    load = LOAD.replace("rate = 10", f"rate = 10, {producer}") + 'topics.orders.config."max.message.bytes" = 1000\n'
+    experiment = experiment_of(f"{load}faults = [{{ at = 1, {fault} }}]")
+    unmet = unmet_expectations(experiment, run_virtually(experiment, lambda _: None))
+    assert [text.startswith(f"lost was not tested, because {reason}") for text in unmet] == [True] * bool(reason)
+
+
 @pytest.mark.long
 def test_expectation_fails_if_no_request_meets_the_fault():
     _, (unmet,) = run('do = "fail_next", api = "EndTxn", error = "NOT_COORDINATOR"')

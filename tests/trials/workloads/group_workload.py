@@ -338,7 +338,7 @@ class GroupWorkload:
             processed = self.processed[plan.name]
             for topic in self.topics:
                 topic_id = image.topics[topic].topic_id
-                for record in self._simulation.acked(topic):
+                for record in self._simulation.acked(topic, acks=-1):
                     partition = model.find_partition(topic_id, record.partition)
                     if partition is None or partition.may_have_lost:
                         continue

@@ -96,6 +96,59 @@ def test_request_fault_that_never_fired_fails_the_run_unless_it_is_shrunk(act, c
     assert play(act, random_faults=False).error is None
 
 
+def limit_to_a_block(s):
+    with s.cluster.fail_next("Produce", 6) as fault:
+        return fault
+
+
+@pytest.mark.parametrize(
+    ("act", "problem"),
+    [
+        (limit_to_a_block, "fail_next('Produce', error='NOT_LEADER_OR_FOLLOWER', times=1) never fired"),
+        (lambda s: s.at(1, faults.MoveLeader("order", 0, 1)), "the topic 'order', which never existed"),
+        (lambda s: s.host("shpo").crash(), "the host 'shpo', which never ran anything"),
+        (lambda s: s.at(1, s.host("shpo").pause, 1), "the host 'shpo', which never ran anything"),
+        (lambda s: s.at(2, s.chaos, sim.kill, until=1), "chaos(until=1) at second 2.000 ended before its first fault"),
+        (lambda s: s.chaos(sim.kill, every=(5, 6), until=2), "ended before its first fault"),
+    ],
+)
+def test_fault_that_cannot_have_acted_fails_the_run_unless_it_is_shrunk(act, problem):
+    error = play(act, topics={"orders": 1}).error
+    assert isinstance(error, IdleFault)
+    assert problem in str(error)
+    assert play(act, topics={"orders": 1}, random_faults=False).error is None
+
+
+@pytest.mark.parametrize("check_invariants", [True, False])
+@pytest.mark.parametrize(
+    "act",
+    [
+        lambda s: limit_to_a_block(s).remove(),
+        lambda s: limit_to_a_block(s).fired,
+        lambda s: [limit_to_a_block(s), s.cluster.faults.clear()],
+        lambda s: [s.at(1, faults.MoveLeader("later", 0, 1)), s.at(2, s.cluster.create_topic, "later")],
+        lambda s: [s.at(1, s.cluster.delete_topic, "orders"), s.at(2, faults.MoveLeader("orders", 0, 1))],
+        lambda s: [s.host("shop").pause(1), s.at(2, lambda: s.host("shop").start(lambda: s.sleep(9)))],
+        lambda s: [s.host("spare"), s.cluster.isolate(1), s.chaos(until=0)],
+    ],
+)
+def test_waived_fault_and_fault_with_a_real_target_do_not_fail_the_run(act, check_invariants):
+    assert play(act, topics={"orders": 1}, check_invariants=check_invariants).error is None
+
+
+def test_acked_has_every_acknowledged_record_and_never_mistakes_an_unknown_for_none():
+    async def scenario(s):
+        for acks in (1, "all"):
+            await s.cluster.produce("orders", str(acks), acks=acks)
+        with pytest.raises(KafkaError, match="there is no topic 'order'"):
+            s.acked("order")
+        return [[record.value for record in s.acked("orders", **options)] for options in ({}, {"acks": -1})]
+
+    assert sim.run(scenario, seed=1, brokers=1, topics={"orders": 1}).value == [[b"1", b"all"], [b"all"]]
+    error = play(lambda s: s.acked("orders"), topics={"orders": 1}, check_invariants=False).error
+    assert "check_invariants=False" in str(error)
+
+
 def test_link_without_values_is_refused():
     assert "set_link changes nothing" in str(play(lambda s: s.network.set_link("driver", 1)).error)
 
