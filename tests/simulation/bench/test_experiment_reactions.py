@@ -46,7 +46,11 @@ def test_expectation_fails_if_the_load_ends_before_the_election():
         ("stop = 0.5", 'do = "crash", broker = "leader of orders-0", seconds = 1', "every producer had stopped before"),
         ("stop = 1.5", 'do = "crash", broker = "leader of orders-0", seconds = 1', None),
         ("stop = 0.5", 'do = "crash", broker = "leader of orders-0", mode = "power", seconds = 1', None),
-        ("record_bytes = 2_000", 'do = "crash", broker = "leader of orders-0", seconds = 1', "no record was acknowledged"),
+        (
+            "record_bytes = 2_000",
+            'do = "crash", broker = "leader of orders-0", seconds = 1',
+            "no record was acknowledged",
+        ),
     ],
 )
 def test_no_loss_is_expected_in_vain_if_no_record_was_at_risk(producer, fault, reason):
