@@ -7,7 +7,8 @@ fsync: docs/maintainers/design/0013. Counterpart: org.apache.kafka.common.record
 
 The storage follows symbolic links, and never writes to a file that it has neither listed nor
 created. A new directory that has only its first checkpoint becomes durable with the next fsync in
-it, because a broker creates thousands of them at a time.
+it, because a broker creates thousands of them at a time. For the same reason, the removal of a
+whole directory becomes durable with the next periodic check.
 
 Windows and macOS take `Orders-0` and `orders-0` for one directory, and Windows takes `aux.a-0` for a
 device. Such a directory gets `+` before its name, which no topic has.
@@ -16,6 +17,7 @@ device. Such a directory gets `+` before its name, which no topic has.
 from __future__ import annotations
 
 import errno
+from collections.abc import Sequence
 
 from minikafka.cluster.nodes.directory_scan import scan_file_sizes
 from minikafka.cluster.nodes.open_files import OpenFiles
@@ -56,6 +58,7 @@ class FileStorage:
         self._root = root
         self._checked_ns = 0  # the modification time of the root at the last `check_log_directories_exist`
         self._unflushed: set[str] = set()  # directories whose own names may not be durable
+        self._has_unflushed_removal = False
         self._files: dict[str, _File] = {}
         # Names by directory: a broker with thousands of partitions lists one at a time.
         self._directories: dict[str, dict[str, None]] = {}
@@ -79,8 +82,12 @@ class FileStorage:
     def check_log_directories_exist(self) -> None:
         """Raise OSError if the directory of a log is gone: writes to its open files would succeed.
 
-        Also close the files that exceed this storage's current share of descriptors.
+        Also close the files that exceed this storage's current share of descriptors, and make the work
+        of `delete_all` durable.
         """
+        if self._has_unflushed_removal:
+            fsync_directory(self._root)
+            self._has_unflushed_removal = False
         self._descriptors.close_least_recently_used()
         modified_ns = self._root.stat().st_mtime_ns
         if modified_ns != self._checked_ns:
@@ -189,10 +196,20 @@ class FileStorage:
     def delete(self, name: str) -> None:
         """Delete the file, and the directory if it is empty then; see `Storage`."""
         if name in self._files:
-            self._descriptors.close_file(name)
-            self._path(name).unlink()
-            self._untrack_file(name)
+            self._unlink(name)
             self._make_deletion_durable(_parent_directory(name))
+
+    def delete_all(self, names: Sequence[str]) -> None:
+        """Delete the files, and flush nothing now if that removes a directory of the root; see `Storage`."""
+        existing = [name for name in names if name in self._files]
+        for name in existing:
+            self._unlink(name)
+        if existing:
+            changed = self._remove_if_empty(_parent_directory(existing[0]))
+            if changed == self._root:
+                self._has_unflushed_removal = True
+            else:
+                fsync_directory(changed)
 
     def list(self, prefix: str) -> list[str]:
         """Return the sorted names with a prefix; fast if the prefix is a directory ending in `/`."""
@@ -269,6 +286,10 @@ class FileStorage:
 
     def _make_deletion_durable(self, directory: str) -> None:
         """Make a deletion durable; delete the directory, too, if it is empty."""
+        fsync_directory(self._remove_if_empty(directory))
+
+    def _remove_if_empty(self, directory: str) -> Path:
+        """Remove a directory that has no files any more, and return the directory whose names have changed."""
         path = self._path(directory)
         if directory and directory not in self._directories and not path.is_symlink():
             self._prefixes.pop(directory, None)
@@ -278,9 +299,14 @@ class FileStorage:
             except OSError as error:
                 if error.errno not in (errno.ENOTEMPTY, errno.EEXIST):
                     raise
-                return  # another program has put a file there, such as .DS_Store
-            path = path.parent
-        fsync_directory(path)
+                return path  # another program has put a file there, such as .DS_Store
+            return path.parent
+        return path
+
+    def _unlink(self, name: str) -> None:
+        self._descriptors.close_file(name)
+        self._path(name).unlink()
+        self._untrack_file(name)
 
     def _track_file(self, name: str, file: _File) -> None:
         self._files[name] = file

@@ -9,7 +9,7 @@ Rules of this file
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -72,6 +72,10 @@ class FailStopStorage:
     def delete(self, name: str) -> None:
         """See `Storage`."""
         self._call_and_stop_on_os_error(self._storage.delete, name)
+
+    def delete_all(self, names: Sequence[str]) -> None:
+        """See `Storage`."""
+        self._call_and_stop_on_os_error(self._storage.delete_all, names)
 
     def list(self, prefix: str) -> list[str]:
         """See `Storage`."""

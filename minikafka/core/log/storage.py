@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Protocol, TypeAlias
 
 from minikafka.core.base.errors import BrokerBug
@@ -50,6 +50,10 @@ class Storage(Protocol):
 
     def delete(self, name: str) -> None:
         """Delete the file if it exists; durable at once."""
+        ...
+
+    def delete_all(self, names: Sequence[str]) -> None:
+        """Delete files of one directory, in this order. A power loss in the next second may bring the last ones back."""
         ...
 
     def list(self, prefix: str) -> list[str]:
@@ -211,6 +215,11 @@ class MemoryStorage:
             del names[name]
             if not names:
                 del self._directories[directory]
+
+    def delete_all(self, names: Sequence[str]) -> None:
+        """Delete the files; see `Storage`."""
+        for name in names:
+            self.delete(name)
 
     def list(self, prefix: str) -> list[str]:
         """Return sorted names; fast for a whole directory, a prefix that ends with `/`."""

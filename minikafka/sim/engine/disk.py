@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Protocol, TypeAlias
 from minikafka.faults import CutFile, FailNext, Fault, LoseFile, Mend, PutFile, ReplaceDisk, Rot, SlowFsync
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
 
     from minikafka.sim.engine.hosts import Host
 
@@ -240,6 +240,11 @@ class SimDisk:
         """Delete a file."""
         self._raise_injected_error("delete")
         self._store.delete(name)
+
+    def delete_all(self, names: Sequence[str]) -> None:
+        """Delete several files."""
+        for name in names:
+            self.delete(name)
 
     def list(self, prefix: str) -> list[str]:
         """Return the names that start with `prefix`."""

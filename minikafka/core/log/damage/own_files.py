@@ -46,6 +46,4 @@ def files_with_records(storage: Storage, log_name: str) -> list[str]:
 
 def delete_log(storage: Storage, log_name: str) -> None:
     """Delete the files that a broker has written into the directory of a log."""
-    for name in storage.list(f"{log_name}/"):
-        if is_partition_log_file(name):
-            storage.delete(name)
+    storage.delete_all([name for name in storage.list(f"{log_name}/") if is_partition_log_file(name)])

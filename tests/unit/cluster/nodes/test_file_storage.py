@@ -16,6 +16,7 @@ from minikafka.cluster.nodes.file_storage import FileStorage
 from minikafka.cluster.nodes.open_files import DESCRIPTORS_MAX
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
+from minikafka.core.log.damage.own_files import delete_log
 from tests.house.tree import ROOT
 from tests.support.builders import append, open_log
 
@@ -114,6 +115,23 @@ def test_only_the_first_fsync_of_a_new_file_also_fsyncs_its_parent_directories(
     storage.append("a-0/1", b"y")
     storage.fsync("a-0/1")
     assert len(flushed) == 2
+
+
+def test_deletion_of_many_logs_costs_one_later_flush(
+    storage: FileStorage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for number in range(5):
+        for name in ("00000000000000000000.log", "partition.metadata"):
+            storage.append(f"orders-{number}/{name}", b"x")
+    (tmp_path / "orders-4" / ".DS_Store").touch()
+    flushed: list[Path] = []
+    monkeypatch.setattr(file_storage, "fsync_directory", flushed.append)
+    for number in range(5):
+        delete_log(storage, f"orders-{number}")
+    assert (storage.list(""), os.listdir(tmp_path), flushed) == ([], ["orders-4"], [tmp_path / "orders-4"])
+    for _ in range(2):
+        storage.check_log_directories_exist()
+    assert flushed[1:] == [tmp_path]
 
 
 def test_names_that_differ_only_in_case_stay_separate(storage: FileStorage, tmp_path: Path) -> None:
