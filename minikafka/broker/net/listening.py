@@ -102,6 +102,9 @@ async def create_server(
     # asyncio suspends once after it has begun to serve, and a cancellation there would lose the server.
     server = await create(protocol, host, port, sock=sock, backlog=BACKLOG, start_serving=False)
     try:
+        if not server.sockets:  # asyncio skips each address for which it cannot create a socket
+            socket.socket().close()  # raises the cause if no descriptor is left
+            raise OSError(errno.EAFNOSUPPORT, "this machine cannot create a socket for that address")
         if accept_now:
             await server.start_serving()
     except BaseException:

@@ -10,6 +10,8 @@ from msgspec import Struct
 
 from minikafka.core.base.addresses import LISTEN_PORTS, parse_host_port
 
+_DIGITS_MAX = 19
+
 
 class TopicSpec(Struct, frozen=True):
     """A topic to create; without a replication factor it gets the cluster's default."""
@@ -29,7 +31,7 @@ def parse_topic(text: str, option: str = "--topic") -> TopicSpec:
     # A value can have colons, as the lists of throttled replicas do.
     head, *configs = re.split(r":(?=[a-z][\w.]*=)", text)
     name, *numbers = head.split(":")
-    if not name or len(numbers) > 2 or not all(_is_positive_integer(number) for number in numbers):
+    if not name or len(numbers) > 2 or not all(is_whole_number(number) and int(number) > 0 for number in numbers):
         shape = "NAME[:PARTITIONS[:RF]][:KEY=VALUE...], for example orders:6:3"
         raise ValueError(f"{option} must look like {shape}, not {text!r}")
     counts = [int(number) for number in numbers]
@@ -83,7 +85,7 @@ def parse_voters(text: str) -> dict[int, tuple[str, int]]:
     voters: dict[int, tuple[str, int]] = {}
     for item in text.split(","):
         voter, at, address = item.strip().partition("@")
-        if not at or not voter.isdecimal() or not voter.isascii():
+        if not at or not is_whole_number(voter):
             shape = "ID@HOST:PORT,..., for example 1@127.0.0.1:9193"
             raise ValueError(f"--voters must look like {shape}, not {text!r}")
         host, port = parse_address(f"the address of voter {voter}", address)
@@ -103,5 +105,6 @@ def parse_choice(option: str, text: str, choices: Sequence[str]) -> str:
     return text.lower()
 
 
-def _is_positive_integer(text: str) -> bool:
-    return text.isdecimal() and text.isascii() and int(text) > 0
+def is_whole_number(text: str) -> bool:
+    """Return True for digits that can be a number of 64 bits. `int` fails for thousands of digits."""
+    return text.isdecimal() and text.isascii() and len(text) <= _DIGITS_MAX

@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from minikafka.cli.arguments.parsing import is_whole_number
 from minikafka.cli.data.record_lines import DecodedPart, DecodedParts
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.client.values import OutgoingRecord
@@ -91,7 +92,7 @@ async def _load_encoder(
     message = None
     if match := _MESSAGE.fullmatch(name):
         name, message = match.groups()
-    if name.isascii() and name.isdigit():
+    if is_whole_number(name):
         schema = await registry.fetch_schema_with_references(int(name))
     else:
         path = Path(name)

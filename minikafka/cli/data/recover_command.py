@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
+from minikafka.cli.arguments.parsing import is_whole_number
 from minikafka.cli.data.record_lines import FORMATS, print_lines
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr, show_text
@@ -68,6 +69,6 @@ def _find_files_of_removed_records(directory: Path) -> Iterator[tuple[TopicParti
         if path.suffix == ".cut" and is_partition_log_file(f"{log_name}/{path.name}"):
             at_ms = int(path.stat().st_mtime * 1000)
         topic, _, number = log_name.rpartition("-")
-        if at_ms is not None and number.isdecimal():
+        if at_ms is not None and is_whole_number(number):
             offset = int.from_bytes(file_content(path)[:8])
             yield TopicPartition(topic, int(number)), at_ms, offset, path

@@ -9,7 +9,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from minikafka.broker.net.listening import is_port_in_use, is_this_machine
-from minikafka.cli.arguments.parsing import parse_key_value_pairs
+from minikafka.cli.arguments.parsing import is_whole_number, parse_key_value_pairs
 from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
 from minikafka.cli.settings.project_file import read_declared_options
@@ -54,7 +54,7 @@ def read_declared_addresses(file: Path) -> DeclaredAddresses:
     except (ConfigError, ValueError) as error:
         raise ValueError(f"{file}: {error}") from error
     http_port = (options.http_port or "").strip()
-    http = _local_address(options.http_host, int(http_port) if http_port.isdecimal() else 0)
+    http = _local_address(options.http_host, int(http_port) if is_whole_number(http_port) else 0)
     registry = _local_address(_host_of(options), options.schema_registry_port or 0)
     return DeclaredAddresses(broker, http and f"http://{http}", registry and f"http://{registry}")
 
@@ -81,7 +81,7 @@ def _first_broker_address(options: UpOptions) -> str | None:
     if listeners and "listeners" in config:
         return _local_address(listeners[0].host, listeners[0].port)
     published = config.get("advertised.port", "") if options.from_env else ""
-    return _local_address(_LOOPBACK, int(published) if published.isdecimal() else DEFAULT_PORT)
+    return _local_address(_LOOPBACK, int(published) if is_whole_number(published) else DEFAULT_PORT)
 
 
 def _local_address(host: str, port: int) -> str | None:

@@ -12,7 +12,7 @@ from minikafka.bench.figures import metric_paths_by_column_title
 from minikafka.bench.file.built_in_files import built_in_experiment_files
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.sweep_run import RunOptions
-from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
+from minikafka.cli.arguments.parsing import is_whole_number, parse_choice, parse_key_value_pairs
 from minikafka.cli.experiments.bench import OutputOptions, print_results_and_write_reports, run_experiment_file
 from minikafka.cli.terminal.failures import translate_errors
 
@@ -144,7 +144,7 @@ def _slow_follower_settings_from_flags(flags: Mapping[str, Any]) -> dict[str, An
     changes = {}
     names = []
     for text in flags["delay"].split(","):
-        if not text.strip().isdecimal() or (delay_ms := int(text)) > 900:
+        if not is_whole_number(text.strip()) or (delay_ms := int(text)) > 900:
             raise ValueError(f"--delay must be 0 to 900 ms, for example 0,50,200, not {text!r}")
         names.append(f"{delay_ms} ms away" if delay_ms else "quick")
         link = {"do": "set_link", "a": "leader", "b": "follower", "latency": delay_ms / 1000}

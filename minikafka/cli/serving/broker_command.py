@@ -15,7 +15,7 @@ from typing import Any
 
 from msgspec.structs import asdict
 
-from minikafka.cli.arguments.parsing import parse_address, parse_key_value_pairs, parse_voters
+from minikafka.cli.arguments.parsing import is_whole_number, parse_address, parse_key_value_pairs, parse_voters
 from minikafka.cli.serving.printed_login import PrintedLogin
 from minikafka.cli.settings.broker_settings import (
     merge_broker_config_sources,
@@ -154,7 +154,7 @@ def _resolve_node_id(arguments: BrokerArguments, config: Mapping[str, str]) -> i
         return arguments.node_id
     if arguments.from_env:
         return first_broker_id(config)
-    if not (text.isascii() and text.isdecimal()):
+    if not is_whole_number(text):
         raise ValueError("--node-id is missing; give it, or --properties FILE with node.id")
     return int(text)
 

@@ -18,7 +18,7 @@ from msgspec.structs import asdict, replace
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.net.network import Transport
-from minikafka.cli.arguments.parsing import TopicSpec, parse_key_value_pairs, parse_topic
+from minikafka.cli.arguments.parsing import TopicSpec, is_whole_number, parse_key_value_pairs, parse_topic
 from minikafka.cli.serving.container_health import answer_health_checks
 from minikafka.cli.serving.printed_login import PrintedLogin
 from minikafka.cli.serving.up_quorum import report_quorum_difference, restore_lost_votes, voter_count
@@ -533,7 +533,7 @@ def _build_http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer 
     text = str(HTTP_PORT) if options.http_port is None else options.http_port.strip().lower()
     if text == "off":
         return None
-    if not (text.isascii() and text.isdecimal() and int(text) < 65_536):
+    if not (is_whole_number(text) and int(text) < 65_536):
         raise ValueError(f"--http-port must be a port (0 to 65535) or off, not {text!r}")
     token = os.environ.get(TOKEN_VARIABLE)
     advertised = () if options.advertised_host is None else (options.advertised_host,)

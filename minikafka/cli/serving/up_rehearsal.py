@@ -13,7 +13,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from minikafka.broker.net.listening import bind_sockets, is_this_machine
-from minikafka.cli.arguments.parsing import parse_topic
+from minikafka.cli.arguments.parsing import is_whole_number, parse_topic
 from minikafka.cli.discovery.port_owner import describe_port_owner
 from minikafka.cli.serving import up
 from minikafka.cli.settings.up_options import UpOptions
@@ -58,7 +58,7 @@ def _needed_ports(
             advertised = listener.advertised_listener
             if not is_from_compose or (advertised.port == listener.port and is_this_machine(advertised.host)):
                 yield f"broker {broker}", listener.host, listener.port
-    if (options.http_port or "").strip().isdecimal():
+    if is_whole_number((options.http_port or "").strip()):
         yield "the HTTP API", options.http_host, int(str(options.http_port))
     if options.schema_registry_port:
         for host in schema_registry_of(cluster).addresses:

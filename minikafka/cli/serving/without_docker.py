@@ -13,6 +13,7 @@ from functools import partial
 from minikafka.broker.net.balanced_port import BalancedPort
 from minikafka.broker.net.listening import is_port_in_use, is_this_machine
 from minikafka.broker.net.socket_server import Server
+from minikafka.cli.arguments.parsing import is_whole_number
 from minikafka.cli.settings.broker_settings import show_warnings
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import CommandFailed
@@ -41,7 +42,7 @@ def rewrite_listeners_for_localhost(
         has_client: a client on this machine needs an address, so one is advertised if none is.
     """
     is_named = options.host or options.security or config.keys() & LISTENER_CONFIGS
-    if not is_named and options.port is None and config.get("advertised.port", "").isdecimal():
+    if not is_named and options.port is None and is_whole_number(config.get("advertised.port", "")):
         # Kafka 2 names a published port this way, and so does the image wurstmeister/kafka.
         bound = 9092
         published = int(config.pop("advertised.port"))
@@ -140,7 +141,7 @@ def routes_to_listener(cluster: AsyncCluster, name: str) -> dict[str, tuple[str,
 def min_brokers_for_replication(config: Mapping[str, str]) -> int:
     """Return how many brokers the compose file must have, by its replication factors."""
     texts = (config.get(f"{kind}.replication.factor", "") for kind in ("default", "offsets.topic"))
-    return max((int(text) for text in texts if text.strip().isdecimal()), default=1)
+    return max((int(text) for text in texts if is_whole_number(text.strip())), default=1)
 
 
 @asynccontextmanager

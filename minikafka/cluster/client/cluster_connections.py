@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.client.connection import ClientConnection
+from minikafka.cluster.client.connection import ClientConnection, build_readable_request
 from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, raise_for_error_code
 from minikafka.cluster.views.fetched_records import FETCH_VERSION, parse_complete_batches
 from minikafka.core.base.addresses import format_host_port, parse_host_port, without_protocol
@@ -21,7 +21,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
 from minikafka.core.wire.message_fields import replace_fields
-from minikafka.core.wire.shapes import Shape, build_request, field_or_default
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -263,7 +263,7 @@ class RemoteCluster:
         try:
             version = connection.highest_common_version(key, max_version) if version is None else version
             if isinstance(request, Mapping):
-                request = build_request(key, version, request)
+                request = build_readable_request(key, version, request)
             answer = await connection.request(key, version, request, self._response_timeout_s(key, request))
         except ConnectionLost:
             # Another caller may already have replaced the connection.

@@ -33,7 +33,7 @@ from minikafka.core.security.sasl.client_tokens import (
     scram_client_exchange,
 )
 from minikafka.core.wire.codec import decode_response, encode_request
-from minikafka.core.wire.primitives import FrameError
+from minikafka.core.wire.primitives import STRING_BYTES_MAX, FrameError
 from minikafka.core.wire.shapes import Shape, build_request, field_or_default, to_ms
 from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.unpatched import asyncio
@@ -173,7 +173,7 @@ class ClientConnection:
     async def request_from_fields(self, key: ApiKey, shape: Shape, max_version: int | None = None) -> Any:
         """Send a request, given as a shape, in the highest common version; return the response."""
         version = self.highest_common_version(key, max_version)
-        return await self.request(key, version, build_request(key, version, shape))
+        return await self.request(key, version, build_readable_request(key, version, shape))
 
     async def request(self, key: ApiKey, version: int, request: object, timeout_s: float | None = None) -> Any:
         """Send one request and return the response; None for Produce with acks=0.
@@ -304,6 +304,27 @@ class ClientConnection:
     async def _send_login_request(self, key: ApiKey, shape: Shape) -> Any:
         version = self.highest_common_version(key)
         return await self._send_and_receive(key, version, build_request(key, version, shape))
+
+
+def build_readable_request(key: ApiKey, version: int, shape: Shape) -> Any:
+    """Return the request of a shape.
+
+    Raises:
+        ValueError: a text is too long for Kafka's protocol. A broker would only close the connection.
+    """
+    _require_short_strings(shape)
+    return build_request(key, version, shape)
+
+
+def _require_short_strings(value: object) -> None:
+    if isinstance(value, dict | list | tuple):
+        for item in value.values() if isinstance(value, dict) else value:
+            _require_short_strings(item)
+    elif isinstance(value, str) and (size := len(value.encode(errors="replace"))) > STRING_BYTES_MAX:
+        raise ValueError(
+            f"the name or value that begins with {value[:20]!a} has {size:,} bytes, but Kafka's protocol allows "
+            f"at most {STRING_BYTES_MAX:,}: shorten it"
+        )
 
 
 async def _open_streams(

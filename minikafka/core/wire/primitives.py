@@ -25,7 +25,7 @@ INT16 = Struct(">h")
 INT32 = Struct(">i")
 NULL_INT16 = b"\xff\xff"
 NULL_INT32 = b"\xff\xff\xff\xff"
-_STRING_BYTES_MAX = 0x7FFF
+STRING_BYTES_MAX = 0x7FFF
 _UVARINT_MAX = 0x7FFF_FFFF
 _UUID_BYTES = 16
 
@@ -148,8 +148,8 @@ def read_legacy_string(buffer: memoryview, position: int) -> tuple[str, int]:
 
 def _decode_utf8(buffer: memoryview, position: int, size: int) -> tuple[str, int]:
     # If the buffer is too short, the position returned is beyond its end: `codec` rejects that.
-    if size > _STRING_BYTES_MAX:
-        raise FrameError(f"string of {size} bytes, the maximum is {_STRING_BYTES_MAX}")
+    if size > STRING_BYTES_MAX:
+        raise FrameError(f"string of {size} bytes, the maximum is {STRING_BYTES_MAX}")
     end = position + size
     # Like Java, decode invalid UTF-8 to U+FFFD; the caller validates names.
     return str(buffer[position:end], "utf-8", "replace"), end

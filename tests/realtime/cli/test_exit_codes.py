@@ -129,3 +129,18 @@ def test_closed_pipe_is_no_failure_and_hides_no_verdict(show: str, code: int) ->
 def test_detach_refuses_a_path_that_is_not_utf8(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["up", "-d", "--data", "caf\udce9"]) == 2
     assert "valid UTF-8" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("line", "problem"),
+    [
+        ("up --no-project-file --topic a:{}", "--topic must look like"),
+        ("up --no-project-file --http-port {}", "--http-port must be a port"),
+        ("broker --node-id 1 --voters {}@127.0.0.1:1", "--voters must look like"),
+    ],
+)
+def test_number_with_thousands_of_digits_gets_the_message_of_its_option(
+    line: str, problem: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(line.format("9" * 5_000).split()) == 2
+    assert problem in capsys.readouterr().err

@@ -91,6 +91,13 @@ def test_old_records_are_sent_again_after_a_refusal(cluster: Cluster, cli: Cli) 
     assert values(cluster) == [b"tea"]
 
 
+@pytest.mark.parametrize(
+    "line", ["groups reset {} --topic orders --to earliest", "groups describe {}", "topics alter orders --config a={}"]
+)
+def test_text_that_no_broker_can_read_is_refused_at_once(cli: Cli, line: str) -> None:
+    assert "has 40,000 bytes, but Kafka's protocol allows at most 32,767" in cli(line.format("é" * 20_000), 2)[1]
+
+
 def test_first_connection_outlasts_lost_responses(cluster: Cluster, cli: Cli) -> None:
     cluster.produce("orders", "tea")
     cluster.faults.add(FaultRule("Metadata", drop=True, after=True, client_id=CLIENT_ID, times=2))
