@@ -19,7 +19,7 @@ Not done
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import config_authorization_error
@@ -100,16 +100,18 @@ def handle_describe_configs(request: DescribeConfigsRequest, context: RequestCon
 
 
 def _describe_resource(resource: DescribeConfigsRequest.Resource, image: MetadataImage, synonyms: bool) -> Shape:
+    keys = resource.configuration_keys
     try:
-        entries = _config_entries(resource.resource_type, resource.resource_name, image)
+        entries = _config_entries(resource.resource_type, resource.resource_name, image, keys or ())
     except KafkaError as error:
         return _resource_result(resource, error.code, error.message, [])
-    keys = resource.configuration_keys
     configs = [_config_entry_fields(entry, synonyms=synonyms) for entry in entries if not keys or entry.name in keys]
     return _resource_result(resource, ErrorCode.NONE, None, configs)
 
 
-def _config_entries(resource_type: int, name: str, image: MetadataImage) -> Iterable[ConfigEntry]:
+def _config_entries(
+    resource_type: int, name: str, image: MetadataImage, keys: Collection[str]
+) -> Iterable[ConfigEntry]:
     if resource_type == TOPIC_RESOURCE:
         check_topic_name(name)
         if name not in image.topics:
@@ -119,7 +121,7 @@ def _config_entries(resource_type: int, name: str, image: MetadataImage) -> Iter
         if not name:
             return describe_default_broker_configs(image)
         _require_own_broker_id(name, image.static_config.node_id, " or empty string,")
-        return describe_broker_configs(image)
+        return describe_broker_configs(image, keys)
     if not name:
         raise KafkaError(ErrorCode.INVALID_REQUEST, _EMPTY_NAME[resource_type])
     if resource_type == GROUP_RESOURCE:

@@ -39,7 +39,7 @@ metadata.apply.delay.ms INT 0 R 0..
 {JAAS_FILE} STRING ~ R
 {ALLOWED_URLS} STRING ~ R
 """)
-"""These configs by name. Tools list one only if it is set, as Kafka lists an unknown config."""
+"""These configs by name. Tools list one only if it is set, as Kafka lists an unknown config, or if they name it."""
 
 SET_BY_DEFAULTS = (SESSION_GRACE, HEARTBEAT_SAFEGUARDS, SHORTCUTS)
 """A cluster sets these without being asked, so tools never list them."""
