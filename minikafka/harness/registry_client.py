@@ -18,6 +18,8 @@ from minikafka.schema_registry.write_rules import find_write_rule
 HEADER_BYTES = 5
 _REFERENCES_MAX = 1_000
 _DECODERS_MAX = 1_000
+_VERDICTS = (200, 400, 404, 409, 413, 422)
+"""The statuses that say something about the request. Any other one means that the registry has not served it."""
 
 
 def schema_id(data: bytes | None) -> int | None:
@@ -129,7 +131,12 @@ class RegistryClient:
 
     async def _get_or_none(self, path: str) -> dict[str, Any] | None:
         status, answer = await self._verify_cluster_and_request(path)
+        if status not in (200, 404):
+            raise self._refusal(status, answer)
         return dict(answer) if status == 200 else None
+
+    def _refusal(self, status: int, answer: Mapping[str, Any]) -> ConnectionError:
+        return ConnectionError(f"the registry at {self._shown_url} answers: {answer.get('message')} (HTTP {status})")
 
     async def fetch_all_schemas(self) -> list[InputSchema]:
         """Return all schemas, in an order in which another registry accepts them."""
@@ -173,6 +180,6 @@ class RegistryClient:
         is_error = isinstance(answer, dict) and "error_code" in answer
         if answer is None or not (status == 200 or is_error):
             raise ConnectionError(f"no schema registry answers at {self._shown_url} (HTTP {status})")
-        if status in (401, 403) or status >= 500:
-            raise ConnectionError(f"the registry at {self._shown_url} answers: {answer.get('message')}")
+        if status not in _VERDICTS:
+            raise self._refusal(status, answer)
         return status, answer

@@ -42,8 +42,8 @@ def list_topics(target: Any, internal: bool) -> int:
     "--replication-factor",
     "-r",
     type=Number(int, -1, 2**15 - 1),
-    default=-1,
-    help="Replicas per partition. -1 uses the broker's default.replication.factor.",
+    help="Replicas per partition. -1 uses the broker's default.replication.factor. Default: -1, but on a minikafka "
+    "cluster without that config, one replica on each broker, up to three.",
 )
 @_config_option
 @option("--if-not-exists", is_flag=True, help="Do nothing if the topic already exists.")

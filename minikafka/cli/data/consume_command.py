@@ -8,7 +8,12 @@ from functools import partial
 from typing import TYPE_CHECKING, cast
 
 from minikafka.cli.arguments.parsing import parse_choice
-from minikafka.cli.data.positions import parse_position, recognize_timestamp, warn_about_positions_outside_log
+from minikafka.cli.data.positions import (
+    parse_position,
+    recognize_timestamp,
+    refuse_time_given_as_offset,
+    warn_about_positions_outside_log,
+)
 from minikafka.cli.data.record_lines import FORMATS, Format, print_lines
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
@@ -75,7 +80,13 @@ def consume(
             await _print_fetched_records(consumer, decoder, format_lines, max_messages, exit_at_end=exit_at_end)
 
     follows_topic = not exit_at_end and max_messages is None
-    return target.run_with_clients(COMMAND, consume_topic, effect="reads", is_complete=lambda: follows_topic)
+    return target.run_with_clients(
+        COMMAND,
+        consume_topic,
+        effect="reads",
+        agreement="leaders" if exit_at_end else "none",
+        is_complete=lambda: follows_topic,
+    )
 
 
 def _warn(message: str) -> None:
@@ -88,6 +99,7 @@ async def _find_ends(
     numbers = partitions or list(await admin.call_with_retries(partial(admin.leaders_by_partition, topic)))
     stop = await recognize_timestamp(admin, stop, {topic: numbers})
     positions = await find_log_positions(admin, topic, numbers, stop)
+    refuse_time_given_as_offset("--until", stop, positions)
     return {number: position.offset for (_, number), position in positions.items()}
 
 
@@ -95,6 +107,7 @@ async def _seek(consumer: RemoteConsumer, admin: AdminClient, topic: str, start:
     numbers = list(consumer.positions)
     start = await recognize_timestamp(admin, start, {topic: numbers})
     positions = await find_log_positions(admin, topic, numbers, start)
+    refuse_time_given_as_offset("--from", start, positions)
     warn_about_positions_outside_log(COMMAND, start, positions)
     for (_, number), position in positions.items():
         consumer.positions[number] = position.offset

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import closing
 from functools import partial
@@ -88,9 +89,9 @@ class _BlockingGroupSource:
         return [(starts[number], ends[number]) if number in led else None for number in leaders]
 
 
-async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
+async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool, offsets: bool = True) -> Group:
     source = _BlockingGroupSource(clients)
-    read = partial(source.run_reader_in_thread, partial(read_group, name=name))
+    read = partial(source.run_reader_in_thread, partial(read_group, name=name, offsets=offsets))
     try:
         group = await clients.admin.call_with_retries(read)
     except KafkaError as error:
@@ -111,17 +112,22 @@ def list_groups(target: ConnectionOptions) -> int:
 
     async def fetch_and_print(clients: ClusterClients) -> None:
         offsets_topic = (await clients.cluster.describe_topics([_OFFSETS_TOPIC]))[_OFFSETS_TOPIC]
-        brokers = list(clients.cluster.brokers)
-        is_complete = all(partition.leader in brokers for partition in offsets_topic.partitions)
+        leaders = {partition.leader for partition in offsets_topic.partitions}
+        is_complete = leaders <= clients.cluster.brokers.keys()
+        # A user may list groups without the right to describe their topic.
+        brokers = [broker for broker in clients.cluster.brokers if broker in leaders or not leaders]
         if is_stdout_terminal():
             groups = await _BlockingGroupSource(clients).run_reader_in_thread(
                 lambda source: [group for broker in brokers for group in read_groups_of_coordinator(source, broker)]
             )
+            _require_single_coordinators([group.name for group in groups])
             print_aligned_columns(_SUMMARY, sorted(map(_group_summary_row, groups)))
             if not groups and is_complete:
                 show_text("No groups were found.")
         else:
-            show_lines(sorted([name for broker in brokers for name in await clients.admin.group_names(broker)]))
+            names = [name for broker in brokers for name in await clients.admin.group_names(broker)]
+            _require_single_coordinators(names)
+            show_lines(sorted(names))
         if not is_complete:
             raise CommandFailed(command, "a coordinator is down, so groups may be missing; try again when it is back")
 
@@ -130,6 +136,14 @@ def list_groups(target: ConnectionOptions) -> int:
         lambda clients: clients.admin.call_with_retries(partial(fetch_and_print, clients)),
         effect="reads",
     )
+
+
+def _require_single_coordinators(names: Sequence[str]) -> None:
+    """Raise a retriable error if a former coordinator has not yet given up a group."""
+    for name, count in Counter(names).items():
+        if count > 1:
+            message = f"two brokers act as the coordinator of the group {name!a}; try again when one has resigned"
+            raise KafkaError(ErrorCode.NOT_COORDINATOR, message)
 
 
 def _group_summary_row(group: Group) -> tuple[str, ...]:
@@ -206,7 +220,13 @@ def delete_group(target: ConnectionOptions, name: str) -> int:
     command = "minikafka groups delete"
 
     async def send_delete(clients: ClusterClients) -> None:
-        await clients.admin.delete_group(name)
+        await _fetch_group(clients, name, must_exist=True, offsets=False)
+        try:
+            await clients.admin.delete_group(name)
+        except KafkaError as error:
+            # The group has just existed, so this is the response to a retry after a lost one.
+            if error.code != ErrorCode.GROUP_ID_NOT_FOUND:
+                raise
         print_to_stderr(f"{command}: deleted {name!a} and its offsets from {clients.place}")
 
     return target.run_with_clients(command, send_delete)

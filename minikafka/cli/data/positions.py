@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 
 from minikafka.cli.terminal.output import print_to_stderr
@@ -15,6 +16,9 @@ from minikafka.core.base.ids import TopicPartition
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _LIKELY_TIMESTAMPS_MS = range(10**11, 10**14)
 """The numbers with 12 to 14 digits, which are the times from 1973 to 5138."""
+_LIKELY_SECONDS = range(10**9, 4 * 10**9)
+"""The times from 2001 to 2096."""
+_DATE_FORMATS = {8: "%Y%m%d", 10: "%Y%m%d%H"}
 _UNIT_MS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 _DURATION_PART = r"([0-9]{1,12}(?:\.[0-9]{1,9})?)(ms|s|m|h|d)"
 
@@ -59,6 +63,39 @@ async def recognize_timestamp(
         if any(end >= target.value for end in ends.values()):
             return target
     return ResetTarget("timestamp", target.value)
+
+
+def refuse_time_given_as_offset(
+    option: str, target: ResetTarget, positions: Mapping[TopicPartition, LogPosition]
+) -> None:
+    """Raise ValueError for a number that no partition has reached, and that is evidently a date or a time."""
+    if target.kind != "offset" or any(position.end >= target.value for position in positions.values()):
+        return
+    if (moment := _read_as_time(target.value)) is not None:
+        raise ValueError(
+            f"{option} {target.value} is beyond the last offset of each partition, and looks like a time; "
+            f"for that time, write {option} {moment.isoformat()}, and for the end of the topic, {option} latest"
+        )
+
+
+def _read_as_time(number: int) -> datetime | None:
+    """Return the time that a number spells as a date, or as seconds, microseconds or nanoseconds since 1970.
+
+    A round number or the largest integer is a common way to write "no limit".
+
+    >>> [str(_read_as_time(number)) for number in (20260301, 1_772_323_200, 1_000_000_000, 2**31 - 1, 20269999)]
+    ['2026-03-01 00:00:00+00:00', '2026-03-01 00:00:00+00:00', 'None', 'None', 'None']
+    """
+    digits = str(number)
+    if len(digits.rstrip("0")) == 1 or number == 2**31 - 1:
+        return None
+    if digits.startswith("20") and len(digits) in _DATE_FORMATS:
+        with suppress(ValueError):
+            return datetime.strptime(digits, _DATE_FORMATS[len(digits)]).replace(tzinfo=UTC)
+    for per_second in (1, 10**6, 10**9):
+        if number // per_second in _LIKELY_SECONDS:
+            return _EPOCH + timedelta(microseconds=number * 10**6 // per_second)
+    return None
 
 
 def describe_position(target: ResetTarget) -> str:

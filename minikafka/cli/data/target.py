@@ -21,6 +21,7 @@ from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.remote.surveyed_cluster import Agreement, SurveyedCluster
 from minikafka.core.base.addresses import format_host_port
 from minikafka.system import join_shell_command
 
@@ -89,11 +90,13 @@ class ConnectionOptions(Struct, frozen=True):
         work: Callable[[ClusterClients], Awaitable[object]],
         *,
         effect: Effect = "destroys",
+        agreement: Agreement = "leaders",
         is_complete: Callable[[], bool] = lambda: False,
     ) -> int:
         """Connect, do the work and disconnect; return the exit code.
 
         Args:
+            agreement: what the brokers must agree on, if the command reads or destroys data.
             is_complete: returns True if a signal has left no work undone, so that the exit code is 0.
         """
         with translate_errors(command):
@@ -109,6 +112,7 @@ class ConnectionOptions(Struct, frozen=True):
                         _require_own_cluster(command, cluster, addresses, effect)
                     if addresses.recorded is not None:
                         cluster.routes = addresses.recorded.routes
+                    cluster.agreement = "none" if effect == "changes" else agreement
                     await work(ClusterClients(cluster, addresses, self))
                 finally:
                     await cluster.close()
@@ -117,7 +121,7 @@ class ConnectionOptions(Struct, frozen=True):
         return run_until_signal(connect_and_run(), is_complete=is_complete)
 
 
-async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) -> RemoteCluster:
+async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) -> SurveyedCluster:
     try:
         return await connect(addresses.bootstrap_servers, addresses.security, timeout_s)
     except ConnectionLost as error:

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.settings.deleting_configs import may_delete_data
-from minikafka.cli.terminal.failures import translate_errors
+from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,
     join_numbers,
@@ -21,7 +21,15 @@ from minikafka.cli.terminal.output import (
 from minikafka.cli.terminal.text import Harm, harm_if
 from minikafka.cluster.client.admin_client import refuse_protected_topic
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
+from minikafka.cluster.client.errors import ConnectionLost, RequestNotSent
+from minikafka.core.base.config_own import SHORTCUTS
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
+
+_BROKER_RESOURCE = 4
+_DEFAULT_SOURCE = 5
+_DEFAULT_FACTOR = "default.replication.factor"
 
 
 def list_topics(target: ConnectionOptions, *, internal: bool) -> int:
@@ -45,7 +53,7 @@ def create_topic(
     target: ConnectionOptions,
     topic: str,
     partitions: int,
-    replication_factor: int,
+    replication_factor: int | None,
     config: Sequence[str],
     *,
     if_not_exists: bool,
@@ -56,10 +64,59 @@ def create_topic(
         pairs = parse_key_value_pairs("--config", config)
 
     async def send_create(clients: ClusterClients) -> None:
-        with _ignore_error_code(ErrorCode.TOPIC_ALREADY_EXISTS if if_not_exists else None):
-            await clients.admin.create_topic(topic, partitions, replication_factor, pairs)
+        *factors, last = await _default_factors(clients) if replication_factor is None else [replication_factor]
+        with (
+            _ignore_error_code(ErrorCode.TOPIC_ALREADY_EXISTS if if_not_exists else None),
+            _explain_unknown_outcome(command, clients, topic, "been created"),
+        ):
+            for factor in factors:
+                with _ignore_error_code(ErrorCode.INVALID_REPLICATION_FACTOR):
+                    await clients.admin.create_topic(topic, partitions, factor, pairs)
+                    return
+            await clients.admin.create_topic(topic, partitions, last, pairs)
 
     return target.run_with_clients(command, send_create, effect="changes")
+
+
+async def _default_factors(clients: ClusterClients) -> Sequence[int]:
+    """Return the replication factors to try: those of `Cluster.create_topic` on minikafka, and otherwise -1.
+
+    Metadata leaves out the brokers that are down, so only the controller knows how many there are.
+    """
+
+    async def read_configs() -> dict[str, int]:
+        await clients.cluster.describe_topics([])
+        broker = clients.cluster.controller
+        resource = {"resource_type": _BROKER_RESOURCE, "resource_name": str(broker)}
+        shape: Shape = {"resources": [{**resource, "configuration_keys": [SHORTCUTS, _DEFAULT_FACTOR]}]}
+        (result,) = (await clients.cluster.send_admin_request(broker, ApiKey.DESCRIBE_CONFIGS, shape, None)).results
+        if KafkaError(result.error_code).retriable:
+            raise KafkaError(result.error_code, result.error_message)
+        return {entry.name: entry.config_source for entry in result.configs}
+
+    sources = await clients.admin.call_with_retries(read_configs)
+    return (3, 2, 1) if SHORTCUTS in sources and sources.get(_DEFAULT_FACTOR) == _DEFAULT_SOURCE else (-1,)
+
+
+@contextmanager
+def _explain_unknown_outcome(command: str, clients: ClusterClients, topic: str, change: str) -> Iterator[None]:
+    """Say so if a change that is not confirmed may have been made nevertheless."""
+    advice = f"to find out, run: {clients.options.format_command('topics', 'describe', topic)}"
+    try:
+        yield
+    except RequestNotSent:
+        raise
+    except ConnectionLost as error:
+        problem = f"{error} after the request was sent, so {topic!a} may have {change}"
+        raise CommandFailed(command, f"{problem}; {advice}") from error
+    except KafkaError as error:
+        if error.code not in (ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT):
+            raise
+        problem = (
+            f"{error.code.name}: no controller has confirmed the change. It may still take effect, at the latest "
+            "when a majority of the voters is running again"
+        )
+        raise CommandFailed(command, f"{problem}; {advice}") from error
 
 
 def delete_topic(target: ConnectionOptions, topic: str, *, if_exists: bool) -> int:
@@ -68,7 +125,10 @@ def delete_topic(target: ConnectionOptions, topic: str, *, if_exists: bool) -> i
 
     async def send_delete(clients: ClusterClients) -> None:
         refuse_protected_topic(topic, "cannot be deleted")
-        with _ignore_error_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if if_exists else None):
+        with (
+            _ignore_error_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if if_exists else None),
+            _explain_unknown_outcome(command, clients, topic, "been deleted"),
+        ):
             await clients.admin.delete_topic(topic)
             print_to_stderr(f"{command}: deleted {topic!a} and its records from {clients.place}")
 
@@ -108,9 +168,11 @@ def alter_topic(target: ConnectionOptions, topic: str, partitions: int | None, c
         if pairs:
             if partitions is not None:
                 await clients.admin.add_partitions(topic, partitions, validate_only=True)
-            await clients.admin.alter_configs(topic, pairs)
+            with _explain_unknown_outcome(command, clients, topic, "got the new configs"):
+                await clients.admin.alter_configs(topic, pairs)
         if partitions is not None:
-            await clients.admin.add_partitions(topic, partitions)
+            with _explain_unknown_outcome(command, clients, topic, "got the new partitions"):
+                await clients.admin.add_partitions(topic, partitions)
 
     return target.run_with_clients(
         command, apply_changes, effect="destroys" if any(map(may_delete_data, pairs)) else "changes"
@@ -133,7 +195,7 @@ def describe_topics(target: ConnectionOptions, topic: str | None) -> int:
                 show_text("")
             _show_topic(metadata, await clients.cluster.describe_configs(metadata.name))
 
-    return target.run_with_clients("minikafka topics describe", fetch_and_print, effect="reads")
+    return target.run_with_clients("minikafka topics describe", fetch_and_print, effect="reads", agreement="replicas")
 
 
 def _show_topic(topic: RemoteTopic, configs: Sequence[TopicConfig]) -> None:

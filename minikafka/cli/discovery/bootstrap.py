@@ -20,7 +20,7 @@ _FIRST_TRY_S = 2.0
 """A broker that is paused or has lost power never answers, so others are tried after this time."""
 
 
-async def connect(servers: str | None, security: ClientSecurity | None, timeout_s: float) -> RemoteCluster:
+async def connect(servers: str | None, security: ClientSecurity | None, timeout_s: float) -> FailoverCluster:
     """Connect to the brokers, or with None to those of `minikafka up`; see `RemoteCluster.connect`."""
     if servers is not None:
         return await FailoverCluster.connect(servers, timeout_s, security)

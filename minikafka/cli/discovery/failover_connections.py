@@ -3,7 +3,8 @@
 A broker that is paused or has lost power closes no connection, so only time reveals it. A slow
 broker looks the same, and must not be given up early. Three rules serve both:
 
-- A request that any broker can answer also goes to the next one after a moment. The first response counts.
+- A request that any broker can answer also goes to the next one after a moment. The first response counts,
+  except for the lookups of `SurveyedCluster`, which all brokers get.
 - A request to one broker is given up as soon as the other brokers no longer list it.
 - A request that may be repeated gets a third of the timeout, and two thirds once that was too little.
 """
@@ -17,13 +18,14 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
-from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, ConnectionLost, NoResponse, RequestNotSent
+from minikafka.cluster.remote.surveyed_cluster import LOOKUPS, SurveyedCluster
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity
+    from minikafka.cluster.client.connection import ClientConnection
 
 T = TypeVar("T")
 
@@ -35,12 +37,12 @@ _FIRST_BOOTSTRAP_ID = -2
 """Bootstrap addresses count down from this id, because -1 stands for no broker."""
 _BOOTSTRAP_RETRIES = 3
 """A listener with another security protocol closes every connection, but a lost response only one."""
-_FOR_ANY_BROKER = (ApiKey.METADATA, ApiKey.FIND_COORDINATOR, ApiKey.DESCRIBE_CONFIGS, ApiKey.INIT_PRODUCER_ID)
+_FOR_ANY_BROKER = (*LOOKUPS, ApiKey.INIT_PRODUCER_ID)
 _NOT_REPEATABLE = (ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.CREATE_PARTITIONS, ApiKey.DELETE_GROUPS)
 
 
-class FailoverCluster(RemoteCluster):
-    """A `RemoteCluster` whose callers have time left to retry with another broker."""
+class FailoverCluster(SurveyedCluster):
+    """A `SurveyedCluster` whose callers have time left to retry with another broker."""
 
     def __init__(
         self, bootstrap: list[tuple[str, int]], timeout_s: float, security: ClientSecurity | None = None
@@ -57,8 +59,12 @@ class FailoverCluster(RemoteCluster):
         if broker_id is None:
             if key in _FOR_ANY_BROKER:
                 return await self._request_from_any_broker(key, shape)
-            # Since KIP-590, every broker forwards to the controller.
-            broker_id, _ = await self._first_to_succeed(self._connection, self._controller_or_any_broker())
+            # Since KIP-590, every broker forwards to the controller, unless it is cut off.
+            try:
+                await self.describe_topics([])
+                broker_id, _ = await self._first_to_succeed(self._connection, self._controller_or_any_broker())
+            except ConnectionLost as error:
+                raise RequestNotSent(str(error)) from error
             return await self.request(broker_id, key, shape, max_version)
         return await super().send_admin_request(broker_id, key, shape, max_version)
 
@@ -118,9 +124,6 @@ class FailoverCluster(RemoteCluster):
         now = asyncio.get_running_loop().time
         await asyncio.sleep(_DOUBT_S)
         while True:
-            # A broker that is cut off from the others answers, but never learns that it is fenced.
-            if self._last_responder == broker_id or (self._last_responder or 0) < 0:
-                self._last_responder = next((other for other in self.brokers if other != broker_id), None)
             if now() >= self._next_check_s:  # one check serves all waiting requests
                 self._next_check_s = now() + _HEAD_START_S
                 with suppress(ConnectionLost):
@@ -129,17 +132,27 @@ class FailoverCluster(RemoteCluster):
                 raise ConnectionLost(f"broker {broker_id} does not answer, and has left the cluster")
             await asyncio.sleep(_HEAD_START_S)
 
-    async def _request_from_any_broker(self, key: ApiKey, shape: Shape) -> Any:
+    async def _request_from_first_broker(self, key: ApiKey, shape: Shape) -> Any:
         async def ask(broker_id: int) -> Any:
             # Once the brokers are known, the callers retry.
             for _ in range(0 if self.brokers else _BOOTSTRAP_RETRIES):
                 with suppress(ConnectionClosed):
-                    return await RemoteCluster.request(self, broker_id, key, shape)
+                    return await self._request_and_note_time(broker_id, key, shape)
                 await asyncio.sleep(RETRY_S)
-            return await RemoteCluster.request(self, broker_id, key, shape)
+            return await self._request_and_note_time(broker_id, key, shape)
 
-        self._last_responder, answer = await self._first_to_succeed(ask, self._last_responder)
+        # A broker that is cut off cannot get new producer ids.
+        preferred = self._last_responder if key in LOOKUPS else self._controller_or_any_broker()
+        self._last_responder, answer = await self._first_to_succeed(ask, preferred)
         return answer
+
+    async def _connection(self, broker_id: int) -> ClientConnection:
+        """Return the connection to a broker, which may be the one that was opened to a bootstrap server."""
+        if broker_id >= 0 and broker_id not in self._connections and self._address(broker_id) in self._bootstrap:
+            first = _FIRST_BOOTSTRAP_ID - self._bootstrap.index(self._address(broker_id))
+            if first in self._connections:
+                self._connections[broker_id] = self._connections.pop(first)
+        return await super()._connection(broker_id)
 
     async def _first_to_succeed(
         self, step: Callable[[int], Coroutine[Any, Any, T]], preferred: int | None
@@ -147,11 +160,17 @@ class FailoverCluster(RemoteCluster):
         """Return the first broker for which a step succeeds, and the result."""
         known = [*sorted(self.brokers), *(_FIRST_BOOTSTRAP_ID - index for index in range(len(self._bootstrap)))]
         known.sort(key=lambda broker_id: broker_id != preferred)
+        now = asyncio.get_running_loop().time
 
         async def try_broker(broker_id: int) -> T:
             if broker_id >= 0 and broker_id not in self.brokers:  # it was fenced before its turn
                 raise ConnectionLost(f"broker {broker_id} has left the cluster")
-            return await step(broker_id)
+            address, began = self._address(broker_id), now()
+            try:
+                return await step(broker_id)
+            except asyncio.CancelledError:
+                self._note_silence(address, min(now() - began, _HEAD_START_S))  # the lookups wait that much less
+                raise
 
         try:
             return await _race(try_broker, known)

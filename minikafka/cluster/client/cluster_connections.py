@@ -10,7 +10,7 @@ from __future__ import annotations
 import uuid
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Self
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, build_readable_request
@@ -118,7 +118,7 @@ class RemoteCluster:
     @classmethod
     async def connect(
         cls, bootstrap_servers: str, timeout_s: float = REQUEST_TIMEOUT_S, security: ClientSecurity | None = None
-    ) -> RemoteCluster:
+    ) -> Self:
         """Connect to a cluster and fetch the list of its brokers.
 
         Args:

@@ -14,7 +14,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.cluster.client.cluster_connections import RemoteCluster, parse_bootstrap_servers
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
@@ -36,6 +36,7 @@ from minikafka.cluster.remote.remote_catch_up import CATCH_UP_S, RemoteCatchUp
 from minikafka.cluster.remote.remote_groups import SETTLE_S, SeenSubscriptions, SettlingGroup
 from minikafka.cluster.remote.remote_overview import read_overview, read_quorum
 from minikafka.cluster.remote.remote_reader import RemoteReader
+from minikafka.cluster.remote.surveyed_cluster import SurveyedCluster
 from minikafka.cluster.reports.summary import format_cluster_summary
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
@@ -116,11 +117,13 @@ class ExistingCluster:
         return short_repr(self, lambda: f"at {self.bootstrap_server}")
 
     async def _connect(self) -> None:
-        self._remote = await RemoteCluster.connect(self.bootstrap_servers, security=self._security)
+        self._remote = await SurveyedCluster.connect(self.bootstrap_servers, security=self._security)
+        self._remote.agreement = "leaders"
         clock = LoopClock(asyncio.get_running_loop().time, wall_ms)
         self._client = RemoteClient(self._remote, clock)
-        self._impatient = RemoteCluster(parse_bootstrap_servers(self.bootstrap_servers), CATCH_UP_S, self._security)
+        self._impatient = SurveyedCluster(parse_bootstrap_servers(self.bootstrap_servers), CATCH_UP_S, self._security)
         self._impatient.brokers = dict(self._remote.brokers)
+        self._impatient.cluster_id = self._remote.cluster_id
         self._remote_catch_up = RemoteCatchUp(self._impatient)
 
     async def _disconnect(self) -> None:

@@ -114,6 +114,19 @@ def test_invalid_schema_option_gives_a_one_line_error(options, message, cli):
     assert (code, message in errors, errors.count("\n")) == (2, True, 1)
 
 
+@pytest.mark.parametrize("status", [400, 408, 409, 422, 429])
+def test_only_status_404_means_that_a_schema_is_missing(status, cluster, cli, stdin):
+    stdin(b'{"name": "a"}')
+    assert cli("produce", "limited", "--schema", "note.avsc")[0] == 0
+    cluster.fail_schema_registry(status)
+    try:
+        code, printed, errors = cli("consume", "limited", *ALL)
+    finally:
+        cluster.heal_schema_registry()
+    assert (code, bool(printed)) == (1, False)
+    assert f"(HTTP {status})" in errors
+
+
 def test_registry_failure_is_reported_without_the_password(cluster, cli, stdin):
     stdin(b'{"name": "a"}')
     cluster.set_schema_registry_users({"app": "s3cret"})

@@ -1,0 +1,145 @@
+"""The commands compare the brokers' answers, and say so if the outcome of a change is unknown."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from minikafka import Cluster, FaultRule
+from minikafka.cli import main
+from minikafka.cluster.client.cluster_connections import CLIENT_ID
+from minikafka.cluster.remote import surveyed_cluster
+from minikafka.core.metadata import describe
+from tests.support.patience import PATIENCE_S
+
+Cli = Callable[..., str]
+
+
+@pytest.fixture
+def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    with Cluster(**{"brokers": 3, "seed": 1, "topics": ["orders"], **getattr(request, "param", {})}) as started:
+        yield started
+
+
+@pytest.fixture
+def cli(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> Cli:
+    """Runs a command, and returns its output or its error with single spaces."""
+
+    def run(line: str, code: int = 0) -> str:
+        exit_code = main([*line.split(), "-b", cluster.bootstrap_servers])
+        out, err = capsys.readouterr()
+        assert exit_code == code, err
+        return " ".join((err if code else out).split())
+
+    return run
+
+
+def test_backup_and_changes_go_past_an_isolated_leader(cluster: Cluster, cli: Cli) -> None:
+    cluster.move_leader("orders", 0, 1)
+    cluster.produce("orders", "tea")
+    cluster.isolate(1)
+    cluster.wait_for_leader("orders", timeout=PATIENCE_S)
+    cluster.produce("orders", "cake")
+    assert cli("consume orders -e") == "tea cake"
+    cli("topics create invoices")
+    assert cli("topics list") == "invoices orders"
+
+
+def test_lasting_disagreement_fails_unless_a_leader_epoch_settles_it(
+    cluster: Cluster, cli: Cli, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(surveyed_cluster, "AGREEMENT_S", 0.2)
+    cluster.freeze_metadata(1)
+    cluster.create_topic("invoices")
+    assert "brokers 1 and 2 disagree about the topic 'invoices'" in cli("topics list", 1)
+    cluster.move_leader("orders", 0, cluster.leader("orders", 0) % 3 + 1)
+    assert cli("topics list") == "invoices orders"
+
+
+@pytest.mark.parametrize("cluster", [{"defaults": "kafka"}], indirect=True)
+def test_paused_broker_is_waited_for_only_once(cluster: Cluster, cli: Cli, monkeypatch: pytest.MonkeyPatch) -> None:
+    waited: dict[int, float] = {}
+    note_silence = surveyed_cluster.SurveyedCluster._note_silence
+
+    def count(self: surveyed_cluster.SurveyedCluster, address: tuple[str, int], seconds: float) -> None:
+        waited[address[1]] = waited.get(address[1], 0) + seconds
+        note_silence(self, address, seconds)
+
+    monkeypatch.setattr(surveyed_cluster.SurveyedCluster, "_note_silence", count)
+    monkeypatch.setattr(surveyed_cluster, "_ROUND_TRIPS_MAX", 0)  # a busy machine must not count as a slow network
+    cluster.move_leader("orders", 0, 2)
+    cluster.produce("orders", "tea")
+    cluster.pause(1)
+    assert cli("consume orders -e --from 0 --until latest") == "tea"
+    assert 0.5 < waited[int(cluster.bootstrap_server.rpartition(":")[2])] < 1
+
+
+def test_deleted_group_is_not_denied_after_a_lost_response(cluster: Cluster, cli: Cli) -> None:
+    cli("groups reset billing --topic orders --to earliest")
+    lost = cluster.lose_response("DeleteGroups")
+    cli("groups delete billing")
+    assert (lost.fired, cluster.groups()) == (1, [])
+    assert "there is no group 'billing'" in cli("groups delete billing", 1)
+
+
+@pytest.mark.parametrize(
+    ("line", "api", "change"),
+    [
+        ("create invoices", "CreateTopics", "'invoices' may have been created"),
+        ("delete orders", "DeleteTopics", "'orders' may have been deleted"),
+        ("alter orders -p 2", "CreatePartitions", "'orders' may have got the new partitions"),
+    ],
+)
+def test_lost_response_leaves_the_outcome_open(cluster: Cluster, cli: Cli, line: str, api: str, change: str) -> None:
+    cluster.faults.add(FaultRule(api, drop=True, after=True, client_id=CLIENT_ID, times=1))
+    assert f"{change}; to find out, run: minikafka topics describe" in cli(f"topics {line}", 1)
+
+
+def test_change_without_a_quorum_may_still_take_effect(cluster: Cluster, cli: Cli) -> None:
+    cluster.crash(2)
+    cluster.crash(3)
+    error = cli("topics create invoices --timeout 3", 1)
+    assert "It may still take effect" in error or "may have been created" in error
+
+
+@pytest.mark.parametrize(
+    ("cluster", "options", "replicas"),
+    [
+        ({}, "", 3),
+        ({"brokers": 2, "defaults": "kafka"}, "", 2),
+        ({"brokers": 4, "version": "2.8"}, "", 3),
+        ({"config": {"default.replication.factor": 1}}, "", 1),
+        ({}, "-r -1", 1),
+    ],
+    indirect=["cluster"],
+)
+def test_created_topic_has_the_replicas_of_create_topic(
+    cluster: Cluster, cli: Cli, options: str, replicas: int
+) -> None:
+    cli(f"topics create invoices {options}")
+    cluster.wait_for_leader("invoices")
+    assert len(cluster.describe("invoices", 0).replicas) == replicas
+
+
+def test_stopped_broker_gets_a_replica_too(cluster: Cluster, cli: Cli) -> None:
+    cluster.stop(3)
+    cli("topics create invoices")
+    cluster.wait_for_leader("invoices")
+    assert sorted(cluster.describe("invoices", 0).replicas) == [1, 2, 3]
+
+
+def test_other_cluster_keeps_kafkas_one_replica(cluster: Cluster, cli: Cli, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(describe, "OWN_KEYS", {})
+    cli("topics create invoices")
+    cluster.wait_for_leader("invoices")
+    assert len(cluster.describe("invoices", 0).replicas) == 1
+
+
+@pytest.mark.parametrize("option", ["--from", "--until"])
+def test_consume_refuses_a_time_in_place_of_an_offset(cluster: Cluster, cli: Cli, option: str) -> None:
+    cluster.produce("orders", "tea")
+    for number in ("1772323200", "20260301", "1772323200000000"):
+        assert f"write {option} 2026-03-01T00:00:00+00:00" in cli(f"consume orders -e {option} {number}", 2)
+    for no_limit in ("100", "1000000000", "2147483647", "999999999", "9223372036854775807"):
+        assert cli(f"consume orders -e {option} {no_limit}") == ("tea" if option == "--until" else "")
