@@ -100,7 +100,7 @@ async def _wait_for_delayed_metadata_to_apply(view: ClusterView) -> None:
     await sleep_on_timers(time, delay_ms / 1000)
     # The controller's timer is due at the same instant, and may run after this one.
     for _ in range(_ELECTION_POLLS_MAX):
-        if not view.nodes or view.image().offset >= committed:
+        if (image := view.image_if_known()) is None or image.offset >= committed:
             return
         await sleep_on_timers(time, _ELECTION_POLL_S)
 

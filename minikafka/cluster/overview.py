@@ -31,8 +31,9 @@ class BrokerState:
 
     Args:
         condition: "up", "paused" or "down".
-        fenced: True if the controller has fenced it; None if it is not registered.
-        host, port, rack: as registered; None if it is not.
+        fenced: True if the controller has fenced it; None if it is not registered, or the metadata is unknown.
+        host, port, rack: as registered; None in the same cases.
+        halt_reason: why the broker has halted by itself, for example on a full disk, and the fix; otherwise None.
     """
 
     id: int
@@ -41,6 +42,7 @@ class BrokerState:
     host: str | None
     port: int | None
     rack: str | None
+    halt_reason: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,12 +71,13 @@ class Overview:
 
     Args:
         controller: None if there is no controller.
-        metadata_offset: offset of the newest applied metadata; -1 if no broker is running.
+        metadata_offset: offset of the newest applied metadata; -1 if the metadata is unknown.
         brokers: all brokers, running or not, in order of their ids.
-        topics: the topics by name; empty if no broker is running.
+        topics: the topics by name; empty if they are unknown, so check `topics_problem`.
         timestamp_ms: time of this state, in milliseconds since 1970.
         controllers: the dedicated controllers, which never register.
         quorum_problem: why no controller can be elected, or which vote is lost, and the fix.
+        topics_problem: why the metadata is unknown, for example because no broker is running; otherwise None.
     """
 
     cluster_id: str
@@ -85,6 +88,7 @@ class Overview:
     timestamp_ms: int
     controllers: tuple[BrokerState, ...] = ()
     quorum_problem: str | None = None
+    topics_problem: str | None = None
 
 
 def overview(brokers: Brokers, *, with_topics: bool = True) -> Overview:
@@ -96,7 +100,7 @@ def build_overview_in_steps(brokers: Brokers, *, with_topics: bool = True) -> St
     """Return the cluster's state in steps; each step reads its partitions when it runs."""
     view = brokers.view
     timestamp_ms = brokers.hosting.clock.wall_ms() if brokers.is_started else 0
-    image = view.image() if view.nodes else None
+    image = view.image_if_known()
     names = sorted(image.topics) if image is not None and with_topics else ()
     topics = {}
     for name in names:
@@ -106,20 +110,23 @@ def build_overview_in_steps(brokers: Brokers, *, with_topics: bool = True) -> St
         cluster_id=brokers.cluster_id,
         controller=view.controller(),
         metadata_offset=-1 if image is None else image.offset,
-        brokers=tuple(_broker_state(view, image, broker) for broker in sorted(brokers.ids)),
+        brokers=tuple(_broker_state(brokers, image, broker) for broker in sorted(brokers.ids)),
         topics=topics,
         timestamp_ms=timestamp_ms,
-        controllers=tuple(_broker_state(view, image, node) for node in brokers.controller_ids),
+        controllers=tuple(_broker_state(brokers, image, node) for node in brokers.controller_ids),
         quorum_problem=QuorumHealth(view).describe_problem(),
+        topics_problem=view.why_metadata_is_unknown() if image is None else None,
     )
 
 
 def topic_state(brokers: Brokers, name: str) -> TopicState | None:
-    """Return one topic as in an overview; None if it does not exist or no broker is running."""
-    view = brokers.view
-    if not view.nodes or name not in view.image().topics:
-        return None
-    return run_to_completion(_topic_state(brokers, view.image(), name))
+    """Return one topic as in an overview; None if it does not exist.
+
+    Raises:
+        KafkaError: BROKER_NOT_AVAILABLE if the metadata is unknown.
+    """
+    image = brokers.view.image()
+    return run_to_completion(_topic_state(brokers, image, name)) if name in image.topics else None
 
 
 def partition_states_with_log_sizes(brokers: Brokers) -> Iterator[tuple[PartitionState, Mapping[int, int]]]:
@@ -128,8 +135,7 @@ def partition_states_with_log_sizes(brokers: Brokers) -> Iterator[tuple[Partitio
     Each partition is read when it is yielded, so that a caller can let the cluster run in
     between: thousands of partitions take a second.
     """
-    if brokers.nodes:
-        image = brokers.view.image()
+    if (image := brokers.view.image_if_known()) is not None:
         for name in sorted(image.topics):
             yield from _partitions_with_sizes(brokers, image, name)
 
@@ -151,12 +157,17 @@ def broker_condition(view: ClusterView, broker: int) -> BrokerCondition:
     return "paused" if node.paused else "up"
 
 
-def _broker_state(view: ClusterView, image: MetadataImage | None, broker: int) -> BrokerState:
-    condition = broker_condition(view, broker)
-    registered = None if image is None else image.brokers.get(broker)
-    if registered is None:
-        return BrokerState(broker, condition, None, None, None, None)
-    return BrokerState(broker, condition, registered.fenced, registered.host, registered.port, registered.rack)
+def halt_reason(brokers: Brokers, broker: int) -> str | None:
+    """Return why a broker that is down has halted by itself; None if it has not."""
+    return None if brokers.files is None or broker in brokers.nodes else brokers.files.why_halted(broker)
+
+
+def _broker_state(brokers: Brokers, image: MetadataImage | None, broker: int) -> BrokerState:
+    condition, halted = broker_condition(brokers.view, broker), halt_reason(brokers, broker)
+    known = None if image is None else image.brokers.get(broker)
+    if known is None:
+        return BrokerState(broker, condition, None, None, None, None, halted)
+    return BrokerState(broker, condition, known.fenced, known.host, known.port, known.rack, halted)
 
 
 def _topic_state(brokers: Brokers, image: MetadataImage, name: str) -> Steps[TopicState]:

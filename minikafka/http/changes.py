@@ -41,10 +41,10 @@ Offsets: TypeAlias = Mapping[str, TopicOffsets]
 
 def read_offsets(brokers: Brokers) -> Steps[Offsets]:
     """Return the offsets of all topics. An overview has them too, but takes several times as long."""
-    view = brokers.view
+    image = brokers.view.image_if_known()
     offsets = {}
     done = 0
-    for name, topic in sorted(view.image().topics.items()) if view.nodes else ():
+    for name, topic in () if image is None else sorted(image.topics.items()):
         lines = []
         for number, partition in enumerate(topic.partitions):
             lines.append(_read_partition(brokers, name, number, partition))

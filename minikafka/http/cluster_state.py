@@ -10,7 +10,6 @@ from msgspec import to_builtins
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.overview import overview
-from minikafka.core.base.errors import KafkaError
 from minikafka.core.metadata.image_parts import TopicImage
 from minikafka.core.metadata.names import is_internal_topic
 
@@ -55,13 +54,7 @@ class ClusterState(NamedTuple):
 
 def read_cluster_state(brokers: Brokers) -> ClusterState:
     """Return the current state."""
-    topics = topics_problem = None
-    try:
-        image = brokers.view.image()
-        brokers.view.require_loaded_metadata()
-        topics = image.topics
-    except KafkaError as error:
-        topics_problem = error.message
+    image = brokers.view.image_if_known()
     state = overview(brokers, with_topics=False)
     frozen = [broker for broker, node in brokers.nodes.items() if node.broker.metadata.frozen is not None]
     hosting = brokers.hosting
@@ -70,7 +63,7 @@ def read_cluster_state(brokers: Brokers) -> ClusterState:
         "cluster_id": state.cluster_id,
         "controller": state.controller,
         "quorum_problem": state.quorum_problem,
-        "topics_problem": topics_problem,
+        "topics_problem": state.topics_problem,
         "brokers": [
             {
                 "id": broker.id,
@@ -85,4 +78,4 @@ def read_cluster_state(brokers: Brokers) -> ClusterState:
         "cuts": [list(link) for link in hosting.severed_links()],
         "network_faults": [{**to_builtins(fault), "name": fault.name, "text": str(fault)} for fault in link_faults],
     }
-    return ClusterState(summary, topics)
+    return ClusterState(summary, None if image is None else image.topics)

@@ -1,6 +1,7 @@
-"""Groups and transactions: every broker is asked for those that it coordinates.
+"""Groups and transactions: every coordinator is asked for its own.
 
-A paused broker gets no request, so its groups and transactions are missing until it resumes.
+The newest metadata says which brokers these are, so a former coordinator that is cut off adds nothing.
+A list names each coordinator that is down, paused or not ready, because its entries are missing.
 """
 
 from __future__ import annotations
@@ -9,15 +10,18 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
+from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import waits_of
+from minikafka.cluster.internals import brokers_of, waits_of
+from minikafka.cluster.views.coordinators import describe_missing_coordinator, find_missing_coordinators
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.wire.shapes import Shape, build_request, group_entries_by_topic, to_ms
 from minikafka.core.wire.versions import ApiKey
 
@@ -40,40 +44,75 @@ async def send_broker_request(
     return answer
 
 
-async def _query_all_brokers(
-    cluster: AsyncCluster, query: Callable[[int], Awaitable[list[dict[str, Any]]]], key: str
-) -> tuple[list[dict[str, Any]], list[int]]:
-    """Return all brokers' results, sorted by `key`, and the running brokers that did not answer."""
+class Listing(NamedTuple):
+    """The entries of all coordinators that have answered.
+
+    Args:
+        unanswered: the other coordinators.
+        problem: why entries may be missing; None if the list is complete.
+    """
+
+    entries: list[dict[str, Any]]
+    unanswered: list[int]
+    problem: str | None
+
+    def describe(self, name: str) -> dict[str, Any]:
+        """Return the body of a response, with the entries under this name."""
+        return {name: self.entries, "unanswered": self.unanswered, "problem": self.problem}
+
+
+async def _query_coordinators(
+    cluster: AsyncCluster, topic: str, query: Callable[[int], Awaitable[list[dict[str, Any]]]], key: str
+) -> Listing:
+    """Return the results of the leaders of an internal topic, sorted by `key`.
+
+    Raises:
+        KafkaError: BROKER_NOT_AVAILABLE if the metadata is unknown.
+    """
+    brokers = brokers_of(cluster)
+    view = brokers.view
+    missing = set(find_missing_coordinators(brokers.logs, topic))
+    known = view.image().topics.get(topic)
     entries: list[dict[str, Any]] = []
-    unanswered = []
-    for broker in cluster.overview(with_topics=False).brokers:
-        if broker.condition == "down":
-            continue
-        if broker.condition == "paused":
-            unanswered.append(broker.id)
+    for broker in sorted({state.leader for state in known.partitions} & view.nodes.keys()) if known else ():
+        if broker not in view.nodes or view.is_paused(broker):
+            missing.add(broker)
             continue
         try:
             async with asyncio.timeout(BROKER_SECONDS):
-                entries += await query(broker.id)
+                entries += await query(broker)
         except (TimeoutError, KafkaError):
-            unanswered.append(broker.id)
-    return sorted(entries, key=lambda entry: str(entry[key])), unanswered
+            missing.add(broker)
+    problems = [describe_missing_coordinator(view, topic, broker) for broker in sorted(missing)]
+    entries.sort(key=lambda entry: str(entry[key]))
+    return Listing(entries, sorted(missing - {NO_LEADER}), "; ".join(problems) or None)
 
 
 # --- groups ---------------------------------------------------------------------------------
 
 
-async def fetch_all_groups(cluster: AsyncCluster, *, members: bool = True) -> tuple[list[dict[str, Any]], list[int]]:
-    """Return the groups, sorted by name, and the running brokers that did not answer.
+async def fetch_all_groups(cluster: AsyncCluster, *, members: bool = True) -> Listing:
+    """Return the groups, sorted by name.
 
     Args:
         members: include the groups' members.
+
+    Raises:
+        KafkaError: BROKER_NOT_AVAILABLE if the metadata is unknown.
     """
 
     async def describe_groups_on_broker(broker: int) -> list[dict[str, Any]]:
         return [_describe_group(group) for group in cluster.groups(broker, members=members)]
 
-    return await _query_all_brokers(cluster, describe_groups_on_broker, "group_id")
+    return await _query_coordinators(cluster, OFFSETS_TOPIC, describe_groups_on_broker, "group_id")
+
+
+async def sample_groups(cluster: AsyncCluster) -> Listing:
+    """Return the groups without their members, for observers that must work in any state of the cluster."""
+    try:
+        return await fetch_all_groups(cluster, members=False)
+    except KafkaError as error:
+        return Listing([], [], error.message)
 
 
 def _describe_group(group: Group) -> dict[str, Any]:
@@ -112,19 +151,28 @@ def _describe_member(member: GroupMember) -> dict[str, Any]:
 # --- transactions (KIP-664) -----------------------------------------------------------------
 
 
-async def fetch_all_transactions(cluster: AsyncCluster) -> tuple[list[dict[str, Any]], list[int]]:
-    """Return the transactional ids, sorted, and the running brokers that did not answer."""
+async def fetch_all_transactions(cluster: AsyncCluster) -> Listing:
+    """Return the transactional ids, sorted; raise KafkaError if the metadata is unknown."""
     await waits_of(cluster).catch_up.wait_for_metadata()
     await waits_of(cluster).catch_up.wait_for_leaders(TRANSACTIONS_TOPIC)
-    return await _query_all_brokers(cluster, partial(_query_transactions, cluster), "transactional_id")
+    query = partial(_query_transactions, cluster)
+    return await _query_coordinators(cluster, TRANSACTIONS_TOPIC, query, "transactional_id")
 
 
 async def _query_transactions(cluster: AsyncCluster, broker: int) -> list[dict[str, Any]]:
+    view = brokers_of(cluster).view
+    image, own = view.image(), view.node(broker).broker
+    for number, state in enumerate(image.topics[TRANSACTIONS_TOPIC].partitions):
+        applied = own.image.partition(TopicPartition(TRANSACTIONS_TOPIC, number))
+        # A broker that has not learned of its election lists nothing for the partition, and reports no error.
+        if state.leader == broker and (applied is None or applied.leader_epoch < state.leader_epoch):
+            raise KafkaError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
     everything: Shape = {"state_filters": [], "producer_id_filters": [], "duration_filter": -1}
     key = ApiKey.LIST_TRANSACTIONS
     version = _LIST_TRANSACTIONS_VERSION
     listed = await send_broker_request(cluster, broker, key, version, everything)
     names = [state.transactional_id for state in listed.transaction_states]
+    names = [name for name in names if own.transactions.coordinator_of(name, image) == broker]
     if not names:
         return []
     wanted: Shape = {"transactional_ids": names}

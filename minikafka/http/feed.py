@@ -117,9 +117,8 @@ class EventFeed:
 
     def start_recording_events(self) -> None:
         """Begin to record changes for later listeners, starting with the current topics."""
-        view = self._brokers.view
-        if view.nodes:
-            existing = deque(describe_existing_topics(view.image(), self._now_ms()), PAST_EVENTS_MAX)
+        if (image := self._brokers.view.image_if_known()) is not None:
+            existing = deque(describe_existing_topics(image, self._now_ms()), PAST_EVENTS_MAX)
             for event in (event for change in existing for event in self._translator.translate(change)):
                 if event.kind == "topic_created":
                     event.data["existed"] = True  # the time of its creation is unknown
@@ -239,8 +238,8 @@ class EventFeed:
 
     def _without_deleted_topics(self, offsets: Offsets) -> Offsets:
         """Leave out the topics whose deletion the history has sent since the poll began."""
-        view = self._brokers.view
-        ids = {str(topic_id) for topic_id in view.image().topic_names} if view.nodes else ()
+        image = self._brokers.view.image_if_known()
+        ids = () if image is None else {str(topic_id) for topic_id in image.topic_names}
         return {name: topic for name, topic in offsets.items() if topic.topic_id in ids}
 
     async def _poll_while_listeners_exist(self) -> None:

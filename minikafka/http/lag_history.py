@@ -11,7 +11,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.forwarding import is_background_observer
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.lag import sum_lags
-from minikafka.http.coordinator_queries import fetch_all_groups
+from minikafka.http.coordinator_queries import sample_groups
 
 SAMPLE_SECONDS = 2.0
 PAUSE_RATIO = 50
@@ -62,7 +62,7 @@ class LagHistory:
         loop = asyncio.get_running_loop()
         while True:
             began = loop.time()
-            groups, _ = await fetch_all_groups(cluster, members=False)
+            groups = (await sample_groups(cluster)).entries
             self.add_samples(cluster.overview(with_topics=False).timestamp_ms, groups)
             pause = max(SAMPLE_SECONDS, PAUSE_RATIO * (loop.time() - began))
             await asyncio.sleep(min(pause, PAUSE_SECONDS_MAX))

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 METRICS: Mapping[str, str] = {
     "minikafka_controller": "Broker that is the controller; -1 if there is none.",
-    "minikafka_metadata_offset": "Offset of the newest applied metadata record.",
+    "minikafka_metadata_offset": "Offset of the newest applied metadata record; -1 while the partitions are unknown.",
     "minikafka_broker_up": "1 if the broker is running, even if it is paused.",
     "minikafka_broker_paused": "1 if the broker is paused.",
     "minikafka_broker_fenced": "1 if the controller has fenced the broker.",
@@ -29,6 +29,7 @@ METRICS: Mapping[str, str] = {
     "minikafka_high_watermark": "High watermark of a replica.",
     "minikafka_last_stable_offset": "Last stable offset of a replica.",
     "minikafka_log_size_bytes": "Size of a replica's log in bytes.",
+    "minikafka_groups_complete": "0 while groups may be missing, for example because a coordinator is down.",
     "minikafka_group_committed_offset": "Committed offset of a group.",
     "minikafka_group_lag": "High watermark minus committed offset of a group.",
     "minikafka_produce_byte_rate": "Bytes per second of Produce requests, for clients with a quota.",
@@ -69,6 +70,10 @@ class Metrics:
             self._add_group(group)
         for (route, status), count in sorted(response_counts.items()):
             self._add_labeled_sample("http_requests_total", {"route": route, "status": status}, count)
+
+    def add_completeness(self, *, has_all_groups: bool) -> None:
+        """Add whether the metrics of the groups cover all of them."""
+        self._add_labeled_sample("groups_complete", {}, int(has_all_groups))
 
     def add_partition(self, partition: PartitionState, log_bytes: Mapping[int, int]) -> None:
         """Add a partition and its replicas, with the size of each replica's log."""

@@ -11,6 +11,7 @@ from minikafka.cluster.missed.missed_range import MissReason
 from minikafka.cluster.reports.missed_report import total_misses
 from minikafka.cluster.waits.group_misses import find_misses
 from minikafka.cluster.waits.missed_records import find_misses_of_existing_group
+from minikafka.core.base.ids import TopicPartition
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import Count, Fields, Id, Name, openapi_description
 
@@ -63,17 +64,21 @@ class MissedTotalsBody(Fields):
     """What the groups have certainly missed since the cluster's start."""
 
     totals: list[MissedTotalBody]
+    offline: Annotated[list[str], openapi_description("Partitions without a leader, whose totals are incomplete.")]
 
 
 async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
     """Return the numbers of missed records, by group, topic and reason."""
     brokers, wanted = brokers_of(call.cluster), call.given["group"]
+    brokers.view.image()  # raises an error if the topics are unknown
     totals = []
+    offline: set[TopicPartition] = set()
     for name in sorted(brokers.traffic.reads.groups) if wanted is None else [wanted]:
         misses = find_misses(brokers, name)
         totals += [{"group_id": name, **total._asdict()} for total in total_misses(name, misses.certain)]
+        offline.update(misses.offline)
         await asyncio.sleep(0)  # a group takes about a millisecond, and the brokers share this loop
-    return {"totals": totals}
+    return {"totals": totals, "offline": list(map(str, sorted(offline)))}
 
 
 async def get_missed(call: ApiRequest) -> dict[str, Any]:

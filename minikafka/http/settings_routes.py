@@ -8,13 +8,14 @@ from msgspec import to_builtins
 
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_broker_error
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.internals import waits_of
+from minikafka.cluster.internals import brokers_of, waits_of
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.acl import PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
+from minikafka.faults import named
 from minikafka.http.coordinator_queries import send_broker_request
 from minikafka.http.routes import ApiRequest
 
@@ -30,7 +31,6 @@ _SOURCES = {
 async def get_configs(call: ApiRequest) -> dict[str, Any]:
     """Return all configs of a topic or a broker, sorted by name."""
     admin, resource = _admin_and_config_resource(call)
-    await waits_of(call.cluster).catch_up.wait_for_metadata()
     return {
         "configs": [
             {
@@ -64,11 +64,9 @@ async def get_acls(call: ApiRequest) -> dict[str, Any]:
         "operation": Operation.ANY,
         "permission_type": Permission.ANY,
     }
-    await waits_of(call.cluster).catch_up.wait_for_metadata()
+    broker = await _pick_current_broker(call)
     try:
-        answer = await send_broker_request(
-            call.cluster, _pick_running_broker(call), ApiKey.DESCRIBE_ACLS, 3, everything
-        )
+        answer = await send_broker_request(call.cluster, broker, ApiKey.DESCRIBE_ACLS, 3, everything)
     except KafkaError as error:
         if error.code != ErrorCode.SECURITY_DISABLED:
             raise
@@ -111,7 +109,8 @@ def _admin_and_config_resource(call: ApiRequest) -> tuple[AdminClient, str | int
     """Return a client that asks only brokers that are up, and the topic or broker in the path."""
 
     async def send_admin_request(broker: int | None, key: ApiKey, request_fields: Shape, _: int | None) -> Any:
-        return await send_broker_request(call.cluster, _pick_running_broker(call, broker), key, key.max, request_fields)
+        chosen = await _pick_current_broker(call, broker)
+        return await send_broker_request(call.cluster, chosen, key, key.max, request_fields)
 
     if "topic" in call.given:
         call.cluster.leader(call.given["topic"], 0)  # raises the error for an unknown topic
@@ -122,12 +121,23 @@ def _admin_and_config_resource(call: ApiRequest) -> tuple[AdminClient, str | int
     return AdminClient(send_admin_request), broker
 
 
-def _pick_running_broker(call: ApiRequest, required_broker: int | None = None) -> int:
-    """Return a broker that is up; the controller has the newest metadata."""
+async def _pick_current_broker(call: ApiRequest, required_broker: int | None = None) -> int:
+    """Return a broker that is up and has the newest metadata, if possible the controller.
+
+    Args:
+        required_broker: the broker whose own configs are wanted. They are in force even if it is cut off.
+    """
+    view = brokers_of(call.cluster).view
+    offset = view.image().offset
+    await waits_of(call.cluster).catch_up.wait_for_metadata()
     state = call.cluster.overview(with_topics=False)
     up = [broker.id for broker in state.brokers if broker.condition == "up" and required_broker in (None, broker.id)]
     if not up:
         problem = "no broker is up" if required_broker is None else f"broker {required_broker} is not up"
-        message = f"{problem}; restart or resume it"
+        raise HttpError(UNAVAILABLE, ErrorCode.BROKER_NOT_AVAILABLE, f"{problem}; restart or resume it")
+    needed = offset if required_broker is None else 0
+    current = [broker for broker in up if view.nodes[broker].broker.image.offset >= needed]
+    if not current:
+        message = f"{named(up)} cannot get the newest metadata; heal the network, and restart or resume the others"
         raise HttpError(UNAVAILABLE, ErrorCode.BROKER_NOT_AVAILABLE, message)
-    return state.controller if state.controller in up else up[0]
+    return state.controller if state.controller in current else current[0]

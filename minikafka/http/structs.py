@@ -68,10 +68,11 @@ class ClusterBody(Fields):
     controller: Annotated[Id | None, openapi_description("Id of the controller; null if there is none.")]
     controllers: Annotated[list[BrokerBody], openapi_description("The dedicated controllers.")]
     quorum_problem: Annotated[str | None, openapi_description("The votes that the metadata quorum lacks, and the fix.")]
+    topics_problem: Annotated[str | None, openapi_description("Why the metadata is unknown; null if it is known.")]
     metadata_offset: Annotated[Int64, openapi_description("Of the newest applied metadata record, or -1.")]
     brokers: Annotated[list[Id], openapi_description("Ids of all brokers.")]
     brokers_up: Annotated[list[Id], openapi_description("Ids of the brokers that are up.")]
-    topics: Annotated[Count | None, openapi_description("All counts are null while no broker has loaded the metadata.")]
+    topics: Annotated[Count | None, openapi_description("All counts are null while the metadata is unknown.")]
     partitions: Count | None
     leaderless_partitions: Count | None
     under_replicated_partitions: Annotated[Count | None, openapi_description("With a replica that is not in sync.")]
@@ -82,12 +83,13 @@ class BrokerBody(Fields):
 
     id: Id
     state: Literal["up", "paused", "down"]
-    fenced: Annotated[bool | None, openapi_description("By the controller; null before it registers.")]
+    halt_reason: Annotated[str | None, openapi_description("Why it has halted by itself, and the fix; usually null.")]
+    fenced: Annotated[bool | None, openapi_description("By the controller; null if unregistered or unknown.")]
     controller: bool
     host: str | None
     port: Annotated[int, Meta(ge=0, le=65_535)] | None
     rack: str | None
-    leads: Annotated[Count, openapi_description("Number of partitions that it leads.")]
+    leads: Annotated[Count | None, openapi_description("Number of partitions that it leads; null if unknown.")]
 
 
 class BrokersBody(Fields):
@@ -193,8 +195,9 @@ class GroupBody(Fields):
 
 
 _Unanswered: TypeAlias = Annotated[
-    list[Id], openapi_description("Running brokers that did not answer; their entries are missing.")
+    list[Id], openapi_description("Coordinators that are down or did not answer; their entries are missing.")
 ]
+_Problem: TypeAlias = Annotated[str | None, openapi_description("Why entries may be missing; null if none are.")]
 
 
 class GroupsBody(Fields):
@@ -202,6 +205,7 @@ class GroupsBody(Fields):
 
     groups: list[GroupBody]
     unanswered: _Unanswered
+    problem: _Problem
 
 
 class TransactionBody(Fields):
@@ -222,6 +226,7 @@ class TransactionsBody(Fields):
 
     transactions: list[TransactionBody]
     unanswered: _Unanswered
+    problem: _Problem
 
 
 class EventsQuery(Fields):

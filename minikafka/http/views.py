@@ -7,15 +7,15 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import Any
 
-from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker_error
+from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, unknown_broker_error
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, schema_registry_of
+from minikafka.cluster.internals import brokers_of, metadata_image_of, schema_registry_of
 from minikafka.cluster.overview import BrokerState, Overview, TopicState, partition_states_with_log_sizes, topic_state
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
 from minikafka.core.metadata.names import is_internal_topic
-from minikafka.http.coordinator_queries import fetch_all_groups, fetch_all_transactions
+from minikafka.http.coordinator_queries import fetch_all_groups, fetch_all_transactions, sample_groups
 from minikafka.http.metrics import Metrics
 from minikafka.http.routes import ApiRequest
 
@@ -40,10 +40,11 @@ async def get_cluster(call: ApiRequest) -> dict[str, Any]:
         "controller": state.controller,
         "controllers": _describe_nodes(call.cluster, state, state.controllers),
         "quorum_problem": state.quorum_problem,
+        "topics_problem": state.topics_problem,
         "metadata_offset": state.metadata_offset,
         "brokers": [broker.id for broker in state.brokers],
         "brokers_up": [broker.id for broker in state.brokers if broker.condition == "up"],
-        **(counts if brokers_of(call.cluster).view.has_loaded_metadata() else dict.fromkeys(counts)),
+        **(counts if state.topics_problem is None else dict.fromkeys(counts)),
     }
 
 
@@ -65,8 +66,6 @@ async def get_broker(call: ApiRequest) -> dict[str, Any]:
 
 async def get_topics(call: ApiRequest) -> dict[str, Any]:
     """Return the topics, with or without internal ones."""
-    _require_metadata(call.cluster)
-    brokers_of(call.cluster).view.require_loaded_metadata()
     return {
         "topics": [
             {
@@ -76,7 +75,7 @@ async def get_topics(call: ApiRequest) -> dict[str, Any]:
                 "partitions": len(topic.partitions),
                 "replication_factor": max((len(partition.replicas) for partition in topic.partitions), default=0),
             }
-            for name, topic in sorted(_topic_images(call.cluster).items())
+            for name, topic in sorted(metadata_image_of(call.cluster).topics.items())
             if call.given["internal"] or not is_internal_topic(name)
         ]
     }
@@ -85,10 +84,8 @@ async def get_topics(call: ApiRequest) -> dict[str, Any]:
 async def get_topic(call: ApiRequest) -> dict[str, Any]:
     """Return one topic, with its partitions and their replicas."""
     name = call.given["topic"]
-    _require_metadata(call.cluster)
     topic = topic_state(brokers_of(call.cluster), name)
     if topic is None:
-        brokers_of(call.cluster).view.require_loaded_metadata()
         message = f"there is no topic {name!a}; GET /v1/topics lists the topics"
         raise HttpError(NOT_FOUND, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
     return describe_topic(topic)
@@ -96,8 +93,7 @@ async def get_topic(call: ApiRequest) -> dict[str, Any]:
 
 async def get_groups(call: ApiRequest) -> dict[str, Any]:
     """Return the groups of all kinds, with members, committed offsets and lag."""
-    groups, unanswered = await fetch_all_groups(call.cluster)
-    return {"groups": groups, "unanswered": unanswered}
+    return (await fetch_all_groups(call.cluster)).describe("groups")
 
 
 async def get_lag_history(call: ApiRequest) -> dict[str, Any]:
@@ -107,15 +103,15 @@ async def get_lag_history(call: ApiRequest) -> dict[str, Any]:
 
 async def get_transactions(call: ApiRequest) -> dict[str, Any]:
     """Return the transactional ids with their state at the coordinator."""
-    transactions, unanswered = await fetch_all_transactions(call.cluster)
-    return {"transactions": transactions, "unanswered": unanswered}
+    return (await fetch_all_transactions(call.cluster)).describe("transactions")
 
 
 async def get_metrics(call: ApiRequest) -> tuple[str, list[bytes]]:
     """Return the content type and the text for Prometheus, in parts."""
-    groups, _ = await fetch_all_groups(call.cluster, members=False)
     cluster = call.cluster
-    metrics = Metrics(cluster.overview(with_topics=False), groups, call.server.answered)
+    groups = await sample_groups(cluster)
+    metrics = Metrics(cluster.overview(with_topics=False), groups.entries, call.server.answered)
+    metrics.add_completeness(has_all_groups=groups.problem is None)
     brokers = brokers_of(cluster)
     for broker, node in sorted(brokers.nodes.items()):
         quotas = node.broker.quotas
@@ -155,17 +151,10 @@ def describe_topic(topic: TopicState) -> dict[str, Any]:
     }
 
 
-def _require_metadata(cluster: AsyncCluster) -> None:
-    """Raise an error if no broker is up, because the topics are then unknown."""
-    if not brokers_of(cluster).view.nodes:
-        message = "all brokers are down; POST /v1/brokers/{broker}/restart starts one"
-        raise HttpError(UNAVAILABLE, ErrorCode.BROKER_NOT_AVAILABLE, message)
-
-
 def _topic_images(cluster: AsyncCluster) -> Mapping[str, TopicImage]:
-    """Return the metadata of the topics. Unlike an overview, this reads no logs."""
-    view = brokers_of(cluster).view
-    return view.image().topics if view.nodes else {}
+    """Return the metadata of the topics, for counts that are null if it is unknown. This reads no logs."""
+    image = brokers_of(cluster).view.image_if_known()
+    return {} if image is None else image.topics
 
 
 def _partition_images(cluster: AsyncCluster) -> list[PartitionImage]:
@@ -179,12 +168,13 @@ def _describe_nodes(cluster: AsyncCluster, state: Overview, nodes: tuple[BrokerS
         {
             "id": broker.id,
             "state": broker.condition,
+            "halt_reason": broker.halt_reason,
             "fenced": broker.fenced,
             "controller": broker.id == state.controller,
             "host": broker.host,
             "port": broker.port,
             "rack": broker.rack,
-            "leads": leads[broker.id],
+            "leads": leads[broker.id] if state.topics_problem is None else None,
         }
         for broker in nodes
     ]

@@ -349,7 +349,7 @@ def test_outage_without_a_controller_shows_leaderless_partitions_and_missing_coo
         cluster.crash(1)
         cluster.crash(2)
         page.goto(f"{server.url}/#transactions")
-        page.wait_for_selector("#transactions-about >> text=a coordinator is down")
+        page.wait_for_selector("#transactions-about >> text=may be missing")
         page.wait_for_selector('#counts div:has-text("Leaderless") [data-tone="bad"]')
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
+from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.known_clusters import Effect
 from minikafka.cli.discovery.tokens import find_console_url
@@ -26,9 +26,8 @@ from minikafka.cli.terminal.output import (
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.cli.terminal.text import Harm, Health, harm_if
 from minikafka.core.base.lag import sum_lags
-from minikafka.core.base.words import format_count
+from minikafka.core.base.words import format_count, format_list
 
-_OFFSETS_TOPIC = "__consumer_offsets"
 _BROKER_COLUMNS = ("broker", "state", "fenced", "leads")
 _ANSWER_S_MIN = 5.0
 """The time for one response, even if the timeout of a wait is shorter."""
@@ -41,6 +40,7 @@ class Snapshot:
     Args:
         seconds: time on the monotonic clock.
         topics: answers to `/v1/topics/{topic}`.
+        unknown: why "topics" or "groups" may be incomplete, by these names.
     """
 
     seconds: float
@@ -48,18 +48,35 @@ class Snapshot:
     brokers: Sequence[Mapping[str, Any]]
     topics: Sequence[Mapping[str, Any]]
     groups: Sequence[Mapping[str, Any]]
+    unknown: Mapping[str, str] = field(default_factory=dict)
 
 
 def fetch_cluster_snapshot(api: ApiClient, *, internal: bool) -> Snapshot:
     """Return the current state of the cluster, with or without Kafka's internal topics."""
     seconds = time.monotonic()  # noqa: TID251 - the user's time, for rates
     cluster = api.describe_cluster()
-    topics = []
-    if cluster["brokers_up"]:
+    brokers = api.get("/v1/brokers")["brokers"]
+    try:
         lines = api.get(f"/v1/topics?internal={str(internal).lower()}")["topics"]
         topics = [api.get(f"/v1/topics/{quote(line['name'], safe='')}") for line in lines]
-    brokers = api.get("/v1/brokers")["brokers"]
-    return Snapshot(seconds, cluster, brokers, topics, api.get("/v1/groups")["groups"])
+        listed = api.get("/v1/groups")
+    except Unavailable as error:
+        reason = cluster.get("topics_problem") or str(error)
+        return Snapshot(seconds, cluster, brokers, [], [], dict.fromkeys(("topics", "groups"), reason))
+    unknown = {"groups": listed["problem"]} if listed.get("problem") else {}
+    return Snapshot(seconds, cluster, brokers, topics, listed["groups"], unknown)
+
+
+def describe_unknown_parts(unknown: Mapping[str, str]) -> list[str]:
+    """Return a sentence for each reason, with the parts of the cluster that it hides.
+
+    >>> describe_unknown_parts({"topics": "no broker is running", "groups": "no broker is running"})
+    ['topics and groups may be missing: no broker is running']
+    """
+    return [
+        f"{format_list([part for part in unknown if unknown[part] == reason])} may be missing: {reason}"
+        for reason in dict.fromkeys(unknown.values())
+    ]
 
 
 def high_watermark(partition: Mapping[str, Any]) -> int | None:
@@ -85,7 +102,7 @@ def format_lag(group: Mapping[str, Any]) -> str:
 
 def count_leaderless(now: Snapshot) -> int:
     """Count the partitions without a leader. If there is no controller, a broker that is down keeps its own."""
-    abandoned = sum(broker["leads"] for broker in now.brokers if broker["state"] == "down")
+    abandoned = sum(broker["leads"] or 0 for broker in now.brokers if broker["state"] == "down")
     return int((now.cluster["leaderless_partitions"] or 0) + abandoned)
 
 
@@ -108,11 +125,18 @@ def describe_state(now: Snapshot) -> str:
     return Health(f"{text}, all replicas in sync")
 
 
+def describe_halts(now: Snapshot) -> list[str]:
+    """Return a sentence for each broker or controller that has halted by itself."""
+    nodes = [*now.brokers, *now.cluster.get("controllers", ())]
+    return [f"broker {node['id']} has halted: {node['halt_reason']}" for node in nodes if node.get("halt_reason")]
+
+
 def print_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster, its brokers, partitions and groups."""
     with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
         now = fetch_cluster_snapshot(api, internal=True)
-        losses = _fetch_losses(api)
+        losses, doubts = _fetch_losses(api)
+    unknown = {**now.unknown, **({"losses": doubts[0]} if doubts else {})}
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else str(cluster["controller"])
     servers = cluster["bootstrap_servers"]
@@ -142,23 +166,25 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
             show_text("")
         _print_rows(columns, rows)
     if not is_stdout_terminal():
-        show_lines([f"console url={api.url}/"])
+        show_lines([*(f"unknown {part}" for part in unknown), f"console url={api.url}/"])
     elif hidden := len(partitions) - len(shown):
         show_text(f"\nTo see {format_count(hidden, 'internal partition')} too, run: minikafka top --once --internal")
     if losses and is_stdout_terminal():
         show_text("\nTo see the lost records and their causes, run: minikafka lost")
-    if problem := cluster.get("quorum_problem"):
+    for problem in filter(None, [*describe_halts(now), cluster.get("quorum_problem")]):
         print_to_stderr(Harm(f"minikafka status: {problem}"))
-    if any(None in map(high_watermark, topic["partitions"]) for topic in now.topics if topic["name"] == _OFFSETS_TOPIC):
-        print_to_stderr("minikafka status: a coordinator is down, so groups may be missing")
+    for sentence in describe_unknown_parts(unknown):
+        print_to_stderr(f"minikafka status: {sentence}")
     return 0
 
 
-def _fetch_losses(api: ApiClient) -> Sequence[Mapping[str, Any]]:
+def _fetch_losses(api: ApiClient) -> tuple[Sequence[Mapping[str, Any]], Sequence[str]]:
+    """Return the losses, and the reasons for which there may be more."""
     try:
-        return list(api.get("/v1/losses?limit=0")["losses"])
+        answer = api.get("/v1/losses?limit=0")
     except RouteUnknown:
-        return []
+        return [], []
+    return answer["losses"], answer["doubts"]
 
 
 def inject_fault_over_http(
@@ -277,6 +303,8 @@ def _mark_state(node: Mapping[str, Any]) -> str:
 
 
 def _broker_row(broker: Mapping[str, Any]) -> Sequence[str]:
+    if broker["leads"] is None:  # the metadata is unknown
+        return (str(broker["id"]), _mark_state(broker), Harm("unknown"), "-")
     fenced = {True: "yes", False: "no", None: "unregistered"}[broker["fenced"]]
     return (str(broker["id"]), _mark_state(broker), harm_if(fenced != "no", fenced), str(broker["leads"]))
 

@@ -16,7 +16,9 @@ from rich.live import Live
 
 from minikafka.cli.control.running_cluster import (
     Snapshot,
+    describe_halts,
     describe_state,
+    describe_unknown_parts,
     fetch_cluster_snapshot,
     format_lag,
     high_watermark,
@@ -68,8 +70,12 @@ def lay_out_dashboard(before: Snapshot | None, now: Snapshot, width: int, height
     """Return the lines of a frame, with as many partitions as fit; all of them without a height."""
     partitions = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
     fields = {"state": describe_state(now), "brokers": now.cluster["bootstrap_servers"]}
+    if halts := describe_halts(now):
+        fields["halted"] = Harm("; ".join(halts))
     if problem := now.cluster.get("quorum_problem"):
         fields["quorum"] = Harm(problem)
+    if now.unknown:
+        fields["unknown"] = Harm("; ".join(describe_unknown_parts(now.unknown)))
     head = [*lay_out_fields(fields, width), *_lay_out_section(_broker_table(now), len(now.brokers), width)]
     legend = [[line] for line in wrap_line(f"  {LEGEND}", width, indent=2)] if partitions else []
     groups = _lay_out_section(_group_table(now.groups), len(now.groups), width)
@@ -95,7 +101,7 @@ def _broker_table(now: Snapshot) -> _Table:
         state = ", ".join([broker["state"], *(role for role in ("fenced", "controller") if broker[role])])
         mark = Health if broker["state"] == "up" and broker["fenced"] is False else Harm
         address = "" if broker["host"] is None else f"{broker['host']}:{broker['port']}"
-        rows.append((str(broker["id"]), mark(state), str(broker["leads"]), address))
+        rows.append((str(broker["id"]), mark(state), "-" if broker["leads"] is None else str(broker["leads"]), address))
     return ("broker", "state", "leads", "address"), rows
 
 

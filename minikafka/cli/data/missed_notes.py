@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
+from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_text
 from minikafka.cli.terminal.text import Harm
-from minikafka.core.base.words import format_count
+from minikafka.core.base.words import format_count, name_some
 from minikafka.system import join_shell_command
 
 _NOTES_MAX = 10
@@ -28,6 +28,11 @@ def mention_missed_records(
         answer = api.get(f"/v1/groups/missed-totals{query}")
     except RouteUnknown:  # the cluster runs an earlier release
         return
+    except Unavailable as error:
+        print_to_stderr(f"Whether a group has missed records is unknown: {error}")
+        return
+    if offline := [name for name in answer.get("offline", ()) if topic in (None, name.rpartition("-")[0])]:
+        print_to_stderr(f"Missed records are unknown in {name_some(offline)}, for lack of a running leader.")
     totals = [(total["group_id"], total["text"]) for total in answer["totals"] if topic in (None, total["topic"])]
     if not totals:
         return

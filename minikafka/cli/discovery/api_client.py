@@ -19,6 +19,10 @@ class RouteUnknown(CommandFailed):
     """The cluster runs an earlier release, which lacks the route."""
 
 
+class Unavailable(CommandFailed):
+    """The cluster cannot know the answer in its current state."""
+
+
 class ApiClient:
     """One connection to the HTTP API.
 
@@ -30,6 +34,9 @@ class ApiClient:
 
     def __init__(self, command: str, url: str, timeout_s: float) -> None:
         self._token = find_http_token(url)
+        if any((character < " " and character != "\t") or character == "\x7f" for character in self._token):
+            problem = f"the token in {TOKEN_VARIABLE} contains a line break or another control character"
+            raise CommandFailed(command, f"{problem}, which HTTP cannot send; start the cluster with another token")
         self._command = command
         self.url = url.rstrip("/")
         try:
@@ -61,10 +68,11 @@ class ApiClient:
 
     def request(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
         """Return the answer to a request; raises `CommandFailed`."""
-        headers = {"Accept": "application/json"}
+        headers: dict[str, str | bytes] = {"Accept": "application/json"}
         sent = None
         if self._token:
-            headers["Authorization"] = f"Bearer {self._token}"
+            # The server compares UTF-8, whereas `http.client` would encode text as Latin-1.
+            headers["Authorization"] = f"Bearer {self._token}".encode(errors="surrogateescape")
         if body is not None:
             headers["Content-Type"] = "application/json"
             sent = json.dumps(body)
@@ -98,5 +106,7 @@ def _error_from_response(command: str, status: int, value: Any) -> CommandFailed
         return ClusterUnreachable(command, f"the server answered with HTTP status {status}")
     if status == 401:
         return CommandFailed(command, f"{error.get('name')}: the HTTP API needs its token; put it in {TOKEN_VARIABLE}")
-    failure = RouteUnknown if "there is no such path" in str(error.get("message")) else CommandFailed
-    return failure(command, f"{error.get('name')}: {error.get('message')}")
+    message = f"{error.get('name')}: {error.get('message')}"
+    if status == 503:
+        return Unavailable(command, message)
+    return (RouteUnknown if "there is no such path" in message else CommandFailed)(command, message)

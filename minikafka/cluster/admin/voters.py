@@ -26,7 +26,8 @@ class VoterAdmin:
     @property
     def voter_set(self) -> VoterSet:
         """The voters and their directory ids, from the broker with the newest metadata."""
-        current = self._view.voter_set()
+        view = self._view
+        current = view.commits.newest_voter_set() if view.image_if_known() is None else view.voter_set()
         return self._brokers.first_voters if current is None else current
 
     async def add_voter(self, broker: int) -> None:

@@ -78,7 +78,7 @@ class BrokerFaults:
         Raises:
             ConfigError: a config is invalid, or is an id or a list of listeners.
             OSError: the broker's port is in use.
-            RuntimeError: the broker is running or does not exist.
+            RuntimeError: the broker is running or does not exist, or it halts because its disk fails.
             ValueError: the port or the version is invalid.
         """
         await self.start_process(faults.Restart(broker, port, version, dict(config) if config else None))
@@ -92,7 +92,7 @@ class BrokerFaults:
 
         time = self._brokers.hosting.time
         try:
-            async with timeout_on_timers(time, _LISTEN_TIMEOUT_S):
+            async with self._brokers.fail_if_halted(broker), timeout_on_timers(time, _LISTEN_TIMEOUT_S):
                 while is_about_to_listen():
                     await self._brokers.changes.wait(_LISTEN_TIMEOUT_S, time)
         except TimeoutError:

@@ -37,7 +37,7 @@ from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.log.storage import MemoryStorage
-from minikafka.faults import Restart, named
+from minikafka.faults import Exit, Restart, named
 from minikafka.system import close_locked, expand_home, open_locked
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path, os, remove_tree
@@ -235,10 +235,15 @@ class FileHosting(LocalHosting):
     def _raise_if_halted(self, brokers: tuple[int, ...]) -> None:
         for broker, error in self._failures.items():
             if broker in brokers:
-                fix = "free some space" if error.errno in (errno.ENOSPC, errno.EDQUOT) else "repair that"
-                raise DataDirectoryRefused(
-                    f"cannot use {self._folder(broker)}: {error.strerror or error}; {fix}, and start again"
-                ) from error
+                raise DataDirectoryRefused(self.why_halted(broker)) from error
+
+    def why_halted(self, broker: int) -> str | None:
+        """Return the failure of a broker's disk and the fix; None unless the broker has halted since its start."""
+        error = self._failures.get(broker)
+        if error is None:
+            return None
+        fix = "free some space" if error.errno in (errno.ENOSPC, errno.EDQUOT) else "repair that"
+        return f"cannot use {self._folder(broker)}: {error.strerror or error}; {fix}, and start again"
 
     def directory_id(self, broker: int) -> UUID:
         """Return the id of the broker's data directory."""
@@ -359,8 +364,8 @@ class FileHosting(LocalHosting):
             problem = f"it cannot use {self._folder(broker)}: {error.strerror or error}"
             logger.error("broker %d has halted, because %s. Restart it", broker, problem)
 
-        async def kill_broker_if_running() -> None:
+        async def halt_broker_if_running() -> None:
             if broker in self._nodes:
-                await self.crash(broker, "kill")
+                await self._end_abruptly(broker, "kill", Exit(broker, error.strerror or str(error)))
 
-        self._halting[broker] = create_own_task(asyncio.get_running_loop(), kill_broker_if_running())
+        self._halting[broker] = create_own_task(asyncio.get_running_loop(), halt_broker_if_running())

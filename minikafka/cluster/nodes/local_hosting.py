@@ -144,7 +144,10 @@ class LocalHosting:
 
     async def crash(self, broker: int, mode: CrashMode) -> None:
         """End the process of a running broker, or cut its power."""
-        self.notify_fault_callbacks(Crash(broker, mode))
+        await self._end_abruptly(broker, mode, Crash(broker, mode))
+
+    async def _end_abruptly(self, broker: int, mode: CrashMode, cause: Fault) -> None:
+        self.notify_fault_callbacks(cause)
         node = self._nodes.pop(broker)
         # The requests in the broker's sockets are those that are under way when it dies.
         with self.network.links.delay_like_sockets(self._nodes, broker):

@@ -62,8 +62,8 @@ def format_cluster_summary(
         describe_members: returns a line for each member of a group. The default shows its assignment.
     """
     lines = _format_brokers(state)
-    if state.metadata_offset < 0:
-        return "\n".join(lines)
+    if state.topics_problem is not None:
+        return "\n".join([*lines, f"topics and groups are unknown: {state.topics_problem}"])
     own = [topic for topic in state.topics.values() if not topic.internal]
     for topic in own:
         lines += _format_topic(topic, count_records, count_unreadable)
@@ -97,7 +97,9 @@ def _format_brokers(state: Overview) -> list[str]:
     for node in state.controllers:
         if node.condition != "up":
             line += f"; controller {node.id} is {node.condition}"
-    return [line] if state.quorum_problem is None else [line, state.quorum_problem]
+    halted = [node for node in (*state.brokers, *state.controllers) if node.halt_reason]
+    halts = [f"broker {node.id} has halted: {node.halt_reason}" for node in halted]
+    return [line, *halts, *filter(None, [state.quorum_problem])]
 
 
 def _format_topic(topic: TopicState, count_records: CountRecords, count_unreadable: CountUnreadable) -> list[str]:

@@ -70,7 +70,7 @@ class LogsAfterSnapshot:
             disks, brokers: those of the snapshot.
             only_partitions: the partitions that are restored; None for all.
         """
-        for name in self._owners if view.nodes else ():
+        for name in self._owners if view.image_if_known() is not None else ():
             self.image = _image_with_topic_created_after_snapshot(self.image, view.image(), name, brokers)
         topics = self.image.topics
         if only_partitions is None:

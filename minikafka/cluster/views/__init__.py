@@ -5,6 +5,6 @@
 learned it yet. Both return the values of `partition_state.py`. Our clients share the code for
 decoding records, in `fetched_records.py`. Design note 0034 has the reasons.
 
-`disk_log.py` reads a log from the disk of a broker that is down, and
-`divergence.py` compares the logs of replicas.
+`coordinators.py` finds the groups and transactions that are out of reach. `disk_log.py` reads a log from
+the disk of a broker that is down, and `divergence.py` compares the logs of replicas.
 """

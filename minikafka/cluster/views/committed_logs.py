@@ -85,7 +85,7 @@ class CommittedLogs:
 
     def keep_decided_transactions_visible(self) -> None:
         """Call this before a fault, so that the view does not depend on a race with the markers."""
-        if self.view.nodes and TRANSACTIONS_TOPIC in (image := self.view.image()).topics:
+        if (image := self.view.image_if_known()) is not None and TRANSACTIONS_TOPIC in image.topics:
             decided = self._decided_transactions()
             for partition in decided.partitions():
                 if image.partition(partition) is not None and (log := self.view.leader_log(*partition)) is not None:
@@ -171,9 +171,9 @@ class CommittedLogs:
     def status(self) -> str:
         """Return the cluster's state as text, a line for each broker and partition."""
         view = self.view
-        if not view.nodes:
-            return "no broker is running"
-        image = view.image()
+        image = view.image_if_known()
+        if image is None:
+            return view.why_metadata_is_unknown()
         unfenced = {broker for broker, state in image.brokers.items() if not state.fenced}
         lines = [f"metadata offset {image.offset}"]
         lines += [

@@ -121,9 +121,10 @@ def _victim_of(fault: faults.Fault) -> int | None:
 
 def _describe_with_roles(view: ClusterView, fault: faults.Fault, victim: int) -> FaultInjected:
     broker = view.nodes[victim].broker
+    image = view.image_if_known()
     led = [
         TopicPartition(name, number)
-        for name, topic in sorted(view.image().topics.items())
+        for name, topic in sorted(() if image is None else image.topics.items())
         if not is_internal_topic(name)
         for number, partition in enumerate(topic.partitions)
         if partition.leader == victim

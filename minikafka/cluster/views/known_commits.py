@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from minikafka.core.log.epoch_cache import EpochCache
     from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.quorum.voters import VoterSet
 
 
 class LogOutline(Protocol):
@@ -72,6 +73,7 @@ class KnownCommits(ReplicaKnowledge):
         self._brokers: dict[int, Broker] = {}
         self._points: dict[TopicId, dict[int, dict[int, CommitPoint]]] = {}
         self._former_image: MetadataImage | None = None
+        self._former_quorum: tuple[Offset, VoterSet] | None = None
         self._former_logs: dict[int, dict[tuple[TopicId, int], PartitionLog]] = {}
 
     def keep_logs_for_restart(self, broker_id: int) -> None:
@@ -99,6 +101,7 @@ class KnownCommits(ReplicaKnowledge):
         former = self._brokers.get(broker.node_id)
         if former is not None:
             self._former_image = self.newest_image()
+            self._former_quorum = self._newest_quorum()
             self._remember_logs_of(former)
         self._brokers[broker.node_id] = broker
         broker.replicas.on_moved_away = lambda log: self._remember(broker.node_id, log)
@@ -110,6 +113,16 @@ class KnownCommits(ReplicaKnowledge):
             if newest is None or broker.image.offset > newest.offset:
                 newest = broker.image
         return newest
+
+    def newest_voter_set(self) -> VoterSet | None:
+        """Return the voters according to the broker that has come furthest, running or not."""
+        newest = self._newest_quorum()
+        return None if newest is None else newest[1]
+
+    def _newest_quorum(self) -> tuple[Offset, VoterSet] | None:
+        machines = [broker.quorum.machine for broker in self._brokers.values()]
+        known = [(machine.high_watermark, machine.voter_set) for machine in machines]
+        return max(filter(None, [*known, self._former_quorum]), key=lambda quorum: quorum[0], default=None)
 
     def committed_end(self, log: LogOutline) -> Offset:
         """Return the end of the records in a log that any replica has seen committed."""
@@ -130,7 +143,7 @@ class KnownCommits(ReplicaKnowledge):
         """Go back to saved points, and forget the brokers that are not running."""
         self._brokers = {broker_id: broker for broker_id, broker in self._brokers.items() if broker_id in running}
         self._points = _copy_points(points)
-        self._former_image = None
+        self._former_image = self._former_quorum = None
         self._former_logs.clear()
 
     def _points_of(self, log: LogOutline) -> Iterator[CommitPoint]:

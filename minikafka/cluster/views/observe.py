@@ -97,36 +97,46 @@ class ClusterView:
     def image(self) -> MetadataImage:
         """Return the newest metadata that a broker has applied, even if that broker has failed since.
 
+        Every query about topics, records, groups or ACLs begins here, so none of them can take the empty
+        metadata of a restarted broker for a cluster without topics.
+
         Raises:
-            KafkaError: BROKER_NOT_AVAILABLE if no broker is running.
+            KafkaError: BROKER_NOT_AVAILABLE if the metadata is unknown.
         """
+        image = self.image_if_known()
+        if image is None:
+            raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, self.why_metadata_is_unknown())
+        return image
+
+    def image_if_known(self) -> MetadataImage | None:
+        """Return `image`, or None in place of its error. The caller must not show None as an empty cluster."""
+        if not self.nodes:
+            return None
         images = [self.nodes[broker].broker.image for broker in sorted(self.nodes)]
-        if not images:
-            raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
         newest = max(images, key=lambda image: image.offset)
         known = self.commits.newest_image()
-        # If no broker has loaded the metadata, it may be lost with the disks.
-        return known if known is not None and known.offset > newest.offset and self.has_loaded_metadata() else newest
+        if known is None or known.offset <= newest.offset:
+            return newest if newest.offset >= 0 or self._has_confirmed_metadata() else None
+        # Until a controller confirms it, the metadata may be lost with the disks.
+        return known if self._has_confirmed_metadata() else None
 
-    def has_loaded_metadata(self) -> bool:
-        """Return whether a running broker knows the current metadata."""
+    def _has_confirmed_metadata(self) -> bool:
+        """Return False if all running brokers wait for a controller, without which they apply no metadata."""
         return any(node.broker.is_controller or node.broker.lifecycle.is_unfenced for node in self.nodes.values())
+
+    def why_metadata_is_unknown(self) -> str:
+        """Return the reason for which `image_if_known` has returned None."""
+        if not self.nodes:
+            return "no broker is running"
+        return (
+            "no running broker has loaded the current metadata yet; "
+            "make sure that a majority of the voters is running, and try again"
+        )
 
     def is_current(self, topic: str, partition: int, state: PartitionImage) -> bool:
         """Return True if the newest metadata has this state of a partition."""
-        return bool(self.nodes) and self.image().partition(TopicPartition(topic, partition)) == state
-
-    def require_loaded_metadata(self) -> None:
-        """Raise BROKER_NOT_AVAILABLE if a topic that `image` lacks may exist nevertheless.
-
-        A restarted broker applies its metadata log only when a controller has confirmed it.
-        """
-        if not self.has_loaded_metadata():
-            raise KafkaError(
-                ErrorCode.BROKER_NOT_AVAILABLE,
-                "no running broker has loaded the current metadata yet; "
-                "make sure that a majority of the voters is running, and try again",
-            )
+        image = self.image_if_known()
+        return image is not None and image.partition(TopicPartition(topic, partition)) == state
 
     def partition_image(self, topic: str, partition: int) -> PartitionImage:
         """Return a partition's entry in the newest metadata.
@@ -137,7 +147,6 @@ class ClusterView:
         image = self.image()
         state = image.partition(TopicPartition(topic, partition))
         if state is None:
-            self.require_loaded_metadata()
             raise _unknown_partition_error(topic, partition, image)
         return state
 
@@ -150,7 +159,6 @@ class ClusterView:
         image = self.image()
         topic_image = image.topics.get(topic)
         if topic_image is None:
-            self.require_loaded_metadata()
             raise unknown_topic_error(topic, image)
         return list(range(len(topic_image.partitions)))
 

@@ -83,7 +83,8 @@ class QuorumHealth:
             fix = f"{action} {missing} more voter{'s' if missing > 1 else ''}"
         else:
             fix = "too many votes are lost to recover, so create a new cluster"
-        if self._view.image().brokers.keys().isdisjoint(self._ids):
+        image = self._view.image_if_known()
+        if image is None or image.brokers.keys().isdisjoint(self._ids):
             return fix
         return f"{fix} (with controllers=1 or --controllers 1, no broker is a voter)"
 

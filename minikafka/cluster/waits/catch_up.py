@@ -28,9 +28,10 @@ class CatchUp:
     async def wait_for_metadata(self) -> None:
         """Wait until each broker that the controller reaches has applied the newest metadata."""
         view = self._view
-        if not view.nodes:
+        newest = view.image_if_known()
+        if newest is None:
             return
-        offset = view.image().offset
+        offset = newest.offset
         if any(node.broker.config.metadata_apply_delay_ms for node in view.nodes.values()):
             return
         await self._wait(lambda: all(image.offset >= offset for image in view.metadata_of_reachable_brokers()))

@@ -7,7 +7,7 @@ from functools import cache
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.views.fetched_records import consumer_records
+from minikafka.cluster.views.coordinators import describe_missing_coordinator, find_missing_coordinators
 from minikafka.cluster.views.observe import unknown_topic_error
 from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.cluster.waits.conditions import (
@@ -33,7 +33,6 @@ from minikafka.cluster.waits.log_source import LogChunk, ReadableRange
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.base.words import format_count, format_member
-from minikafka.core.log.partition_log import PartitionLog
 
 _NOT_READING = "Let the consumer poll during the wait, and give one that starts slowly a longer timeout"
 
@@ -67,19 +66,9 @@ class ObservedCluster:
 
     def require_coordinators_of_all_groups(self) -> None:
         """Raise KafkaError if a coordinator that may have groups is not running."""
-        if OFFSETS_TOPIC not in self._view.image().topics:
-            return
-        for number, log in enumerate(self._logs.of_partitions(OFFSETS_TOPIC)):
-            if log is None and self._may_have_groups(number):
-                message = f"a partition of {OFFSETS_TOPIC} has no running leader"
-                raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
-
-    def _may_have_groups(self, number: int) -> bool:
-        """Return False if a running in-sync replica of an offsets partition stores no group."""
-        isr = self._view.isr(OFFSETS_TOPIC, number)
-        logs = self._view.logs_by_broker(OFFSETS_TOPIC, number)
-        complete = [log for broker, log in logs.items() if broker in isr and not log.holes]
-        return not complete or any(map(_has_key_without_tombstone, complete))
+        for broker in find_missing_coordinators(self._logs, OFFSETS_TOPIC):
+            message = describe_missing_coordinator(self._view, OFFSETS_TOPIC, broker)
+            raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
 
     def group_work(self, name: str, topics: Sequence[str] | None) -> GroupWork:
         """Return what a group has to consume, in all or some of its topics."""
@@ -192,7 +181,6 @@ class ObservedCluster:
         """Yield the replicas of each partition of a topic, or of all topics."""
         image = self._view.image()
         if topic is not None and topic not in image.topics:
-            self._view.require_loaded_metadata()
             raise unknown_topic_error(topic, image)
         # The controller removes a crashed broker from the ISR later.
         present = {n for n, node in self._view.nodes.items() if node.broker.lifecycle.is_unfenced}
@@ -200,19 +188,6 @@ class ObservedCluster:
             for number, state in enumerate(image.topics[name].partitions):
                 isr = present.intersection(state.isr)
                 yield ReplicaSet(name, number, state.leader != NO_LEADER, state.replicas, isr)
-
-
-def _has_key_without_tombstone(log: PartitionLog) -> bool:
-    """Return True if the last record of some key has a value."""
-    deleted: set[bytes | None] = set()
-    for segment in reversed(list(log.segments)):
-        for batch in reversed(list(segment.batches_from(segment.base_offset))):
-            for record in reversed(consumer_records(log.partition, batch, 0)):
-                if record.value is None:
-                    deleted.add(record.key)
-                elif record.key not in deleted:
-                    return True
-    return False
 
 
 def _readable_range(committed: CommittedLog) -> ReadableRange:

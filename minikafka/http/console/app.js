@@ -39,8 +39,8 @@ const records = new Records(model);
 // No event announces the changes of these views, so they keep asking while they are shown.
 const asking = {
   replicas: new Replicas(model),
-  groups: new Groups(model),
-  transactions: new Transactions(model),
+  groups: new Groups(),
+  transactions: new Transactions(),
   requests: new Requests(),
   schemas: schemasView(model),
   configs: configsView(model),

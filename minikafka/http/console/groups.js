@@ -11,12 +11,10 @@ const TONES = { Stable: "good", Empty: "plain", Dead: "bad" };
 const ROWS_MAX = 500;
 
 export class Groups {
-  #model;
-  #refresher = new Refresher(() => this.#load(), (error) => showLine("groups-about", errorText(error), true));
-
-  constructor(model) {
-    this.#model = model;
-  }
+  #refresher = new Refresher(() => this.#load(), (error) => {
+    showLine("groups-about", errorText(error), true);
+    syncChildren(byId("groups"), [], makeGroup, fillGroup);
+  });
 
   refresh() {
     this.#refresher.refresh();
@@ -24,24 +22,21 @@ export class Groups {
 
   async #load() {
     const paths = ["v1/groups", "v1/groups/lag", "v1/groups/missed-totals"];
-    const [{ groups, unanswered }, lag, { totals }] = await Promise.all(paths.map((path) => api.get(path)));
+    const [{ groups, problem }, lag, { totals }] = await Promise.all(paths.map((path) => api.get(path)));
     const samples = new Map(lag.groups.map((group) => [group.group_id, group.samples]));
     for (const group of groups) {
       group.samples = samples.get(group.group_id) ?? [];
       group.missed = totals.filter((total) => total.group_id === group.group_id);
     }
-    showLine("groups-about", countText(groups.length, "group", unanswered, this.#model.lacksCoordinator("__consumer_offsets")));
+    showLine("groups-about", countText(groups.length, "group", problem));
     syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
   }
 }
 
 /** Return the number of entries, and why some may be missing. */
-export function countText(number, noun, unanswered, lacksCoordinator) {
-  const gaps = [];
-  if (unanswered.length > 0) gaps.push(`no response from broker ${unanswered.join(", ")}`);
-  if (lacksCoordinator) gaps.push(`a coordinator is down, so ${noun}s may be missing`);
-  const none = `No ${noun} ${gaps.length > 0 ? "found" : "yet"}`;
-  return [number === 0 ? none : formatCount(number, noun), ...gaps].join("; ");
+export function countText(number, noun, problem) {
+  if (problem === null) return number === 0 ? `No ${noun} yet` : formatCount(number, noun);
+  return `${number === 0 ? `No ${noun} found` : formatCount(number, noun)}; ${noun}s may be missing: ${problem}`;
 }
 
 function makeGroup(group) {

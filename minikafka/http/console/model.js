@@ -121,11 +121,6 @@ export class Model {
     };
   }
 
-  /** Return true if a coordinator that keeps its state in this internal topic is down. */
-  lacksCoordinator(topic) {
-    return this.whyTopicsAreUnknown !== null || this.partitions(topic).some((partition) => partition.leaderless);
-  }
-
   /** Return the records per second of all topics that are not internal. */
   rate() {
     let sum = 0;

@@ -28,11 +28,9 @@ export function brokerTarget(id) {
 /** A group has no id, so its committed offsets stand for it. They are what an action destroys. */
 export function groupTarget(name) {
   const identify = async () => {
-    const { groups, unanswered } = await api.get("v1/groups");
+    const { groups, problem } = await api.get("v1/groups");
     const group = groups.find((known) => known.group_id === name);
-    if (group === undefined && unanswered.length > 0) {
-      throw new Error(`broker ${unanswered.join(", ")} does not respond, and may be the coordinator of group ${name}.`);
-    }
+    if (group === undefined && problem !== null) throw new Error(`group ${name} cannot be read, because ${problem}.`);
     return group?.offsets.map((commit) => [commit.topic, commit.partition, commit.committed_offset].join()).sort().join(" ");
   };
   return { name: `group ${name}`, identify, change: "has committed other offsets" };

@@ -9,24 +9,18 @@ import { errorText } from "./notices.js";
 const HEADS = ["Transactional id", "State", "Since", "Timeout", "Producer", "Coordinator", "Partitions"];
 
 export class Transactions {
-  #model;
-  #refresher = new Refresher(
-    () => this.#load(),
-    (error) => showLine("transactions-about", errorText(error), true),
-  );
-
-  constructor(model) {
-    this.#model = model;
-  }
+  #refresher = new Refresher(() => this.#load(), (error) => {
+    showLine("transactions-about", errorText(error), true);
+    showTable("transactions", HEADS, []);
+  });
 
   refresh() {
     this.#refresher.refresh();
   }
 
   async #load() {
-    const { transactions, unanswered } = await api.get("v1/transactions");
-    const lacksCoordinator = this.#model.lacksCoordinator("__transaction_state");
-    showLine("transactions-about", countText(transactions.length, "transactional id", unanswered, lacksCoordinator));
+    const { transactions, problem } = await api.get("v1/transactions");
+    showLine("transactions-about", countText(transactions.length, "transactional id", problem));
     showTable("transactions", HEADS, transactions.map(row));
   }
 }

@@ -259,7 +259,8 @@ async def test_only_routes_that_need_a_broker_return_503_while_all_brokers_are_d
         assert (await api.get("/v1/topics/orders")).error == want
         assert (await api.post("/v1/producers")).error == want
         assert (await api.post("/v1/topics", {"name": "orders"})).error == want
-        assert (await api.get("/v1/groups")).value == {"groups": [], "unanswered": []}
+        assert (await api.get("/v1/groups")).error == want
+        assert (await api.get("/v1/transactions")).error == want
         assert "minikafka_metadata_offset -1" in (await api.get("/metrics")).value
 
 
@@ -285,6 +286,7 @@ async def test_network_links_can_be_cut_and_healed_over_http() -> None:
 async def test_request_to_a_paused_leader_times_out_with_504() -> None:
     async with serving(1) as api:
         await api.cluster.create_topic("orders")
+        await api.cluster.coordinator(group="billing")
         api.cluster.pause(1)
         body = {"records": [{"value": "a"}], "timeout_ms": 0}
         assert (await api.post(RECORDS, body)).error == (504, "REQUEST_TIMED_OUT")

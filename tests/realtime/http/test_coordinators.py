@@ -82,7 +82,7 @@ async def test_transactions_are_shown_as_their_coordinator_sees_them() -> None:
     async with serving(1) as api:
         await api.cluster.create_topic("orders", partitions=2)
         empty = fits(await api.get("/v1/transactions"), "transactions")
-        assert empty == {"transactions": [], "unanswered": []}
+        assert empty == {"transactions": [], "unanswered": [], "problem": None}
         producer = aiokafka.AIOKafkaProducer(
             bootstrap_servers=api.cluster.bootstrap_servers, transactional_id="till", transaction_timeout_ms=20_000
         )
@@ -104,7 +104,8 @@ async def test_transactions_are_shown_as_their_coordinator_sees_them() -> None:
 
 async def test_transaction_list_names_a_paused_broker_that_did_not_respond() -> None:
     async with serving(1) as api:
+        await api.cluster.coordinator(transactional_id="till")
         api.cluster.pause(1)
         answer = fits(await api.get("/v1/transactions"), "transactions")
-        assert answer == {"transactions": [], "unanswered": [1]}
+        assert answer == {"transactions": [], "unanswered": [1], "problem": "the coordinator on broker 1 is paused"}
         api.cluster.resume(1)

@@ -10,6 +10,7 @@ import httpx
 import pytest
 
 from minikafka import Cluster
+from minikafka.cli import main
 from minikafka.cli.discovery.tokens import registry_url_with_token
 from minikafka.http.server import HttpServer
 from tests.support.projects import private_network, project_in
@@ -22,6 +23,19 @@ echo '"coffee"' | "$1" -m minikafka produce orders --schema order.avsc
 "$1" -m minikafka consume orders --from-beginning -n 1 --decode
 "$1" -m minikafka status
 """
+
+
+def test_token_may_have_any_letters_and_is_never_printed(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with Cluster(1) as cluster, HttpServer(cluster, token="s3cret-ж") as server:
+        monkeypatch.setenv("MINIKAFKA_HTTP_TOKEN", "s3cret-ж")
+        assert main(["status", "--http", server.url]) == 0
+        monkeypatch.setenv("MINIKAFKA_HTTP_TOKEN", "s3cret\nmore")
+        assert main(["status", "--http", server.url]) == 1
+    out, err = capsys.readouterr()
+    assert "contains a line break" in err
+    assert "s3cret" not in out + err
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,9 @@ from typing import Any
 
 import pytest
 
-from minikafka import Cluster
+from minikafka import Cluster, HttpServer
 from minikafka.cli import main
+from minikafka.cluster.internals import lasting_faults_of
 from minikafka.cluster.nodes.file_storage import FileStorage
 from tests.support.kafka_data import CLEAN, unpack_kafka_data
 from tests.support.patience import PATIENCE_S
@@ -111,6 +112,37 @@ def test_broker_halts_if_its_disk_fails(
         assert "Traceback" not in caplog.text
         cluster.restart(3)
         cluster.wait_in_sync(timeout=60)
+
+
+def test_halted_broker_says_why(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    append = FileStorage.append
+
+    def append_unless_full(storage: FileStorage, name: str, data: bytes) -> int:
+        if storage._root.name == "broker-3" and name.endswith(".log"):
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return append(storage, name, data)
+
+    reason = f"cannot use {tmp_path / 'broker-3'}: No space left on device; free some space, and start again"
+    with Cluster(data=tmp_path) as cluster, HttpServer(cluster) as server:
+        with monkeypatch.context() as patch:
+            patch.setattr(FileStorage, "append", append_unless_full)
+            cluster.create_topic("orders", replication_factor=2)
+            cluster.wait_until(lambda: cluster.overview().brokers[2].halt_reason == reason, PATIENCE_S)
+            (event,) = cluster.events.filter(kind="fault")
+            assert "broker 3 halted, because its disk failed: No space left on device" in str(event)
+            assert f"broker 3 has halted: {reason}" in cluster.summary()
+            assert [fault.problem for fault in lasting_faults_of(cluster._wrapped)] == [
+                f"broker 3 has halted ({reason})"
+            ]
+            for command, code in (("status", 0), ("restart 3", 1)):
+                assert main([*command.split(), "--http", server.url]) == code
+                assert reason in capsys.readouterr().err
+        cluster.wait_until(lambda: cluster.overview().brokers[2].condition == "down", PATIENCE_S)
+        cluster.restart(3)
+        cluster.crash(3)
+        assert cluster.overview().brokers[2].halt_reason is None
 
 
 @pytest.mark.long
