@@ -1,7 +1,7 @@
 """Copies a topic with `consume | produce` under drawn faults, and compares the copy with what was committed.
 
 confluent-kafka writes the source in transactions. Some are aborted, and one is still open when the
-copy begins. To run the seeds 0 to 199, six at a time:
+copy begins. The records of some copies are days old, as in a dump that is replayed. To run the seeds 0 to 199, six at a time:
 
     python -m tests.support.copy_judge 0 200 --jobs 6
 """
@@ -24,7 +24,7 @@ from random import Random
 
 from confluent_kafka import Producer
 
-from minikafka import Cluster, FaultRule
+from minikafka import Cluster, FaultRule, Record
 from minikafka.cluster.client.cluster_connections import CLIENT_ID
 from tests.support.patience import PATIENCE_S
 
@@ -46,6 +46,8 @@ class Plan:
     Args:
         fault_at, signal_at: how many requests the commands have sent by then.
         repair_s: when the broker returns; None if it stays away.
+        age_days: the age of the records. A broker forgets a producer by the timestamps of its records.
+        is_early: the broker is isolated before the copy begins, and lacks the last records of each partition.
     """
 
     fault: str
@@ -55,19 +57,36 @@ class Plan:
     signal: signal.Signals | None
     signal_at: int
     signalled: int
+    age_days: int
+    is_early: bool
 
     @classmethod
     def draw(cls, random: Random, records: int) -> Plan:
         requests = 20 + records // 200
+        fault = random.choice(["kill", "power", "pause", "isolate", "isolate"])
         return cls(
-            random.choice(["kill", "power", "pause"]),
+            fault,
             random.randint(1, 3),
             random.choice([0, random.randrange(30), random.randrange(requests)]),
             random.choice([None, random.uniform(0, 4)]),
             random.choice([signal.SIGINT, signal.SIGTERM, signal.SIGHUP]) if random.random() < 0.25 else None,
             random.randrange(requests),
             random.randrange(2),
+            random.choice([0, 2, 400]),
+            fault == "isolate" and random.random() < 0.6,
         )
+
+    def break_broker(self, cluster: Cluster) -> None:
+        if self.fault in ("pause", "isolate"):
+            getattr(cluster, self.fault)(self.broker)
+        else:
+            cluster.crash(self.broker, self.fault)  # type: ignore[arg-type]
+
+    def repair_broker(self, cluster: Cluster) -> None:
+        if self.fault == "isolate":
+            cluster.network.heal()
+        else:
+            (cluster.resume if self.fault == "pause" else cluster.restart)(self.broker)
 
 
 @dataclass(frozen=True)
@@ -95,7 +114,7 @@ class Outcome:
         return "failed" if self.plan.signal is None else "interrupted"
 
 
-def _write_source(cluster: Cluster, random: Random, records: int) -> tuple[list[Row], Callable[[], None]]:
+def _write_source(cluster: Cluster, random: Random, records: int, plan: Plan) -> tuple[list[Row], Callable[[], None]]:
     """Return the records that count, in order, and a function that ends the open transaction."""
     settings = {"bootstrap.servers": cluster.bootstrap_servers, "partitioner": "murmur2_random"}
     settings |= {"transaction.timeout.ms": "900000", "retry.backoff.ms": "10", "log_level": "0"}
@@ -103,7 +122,7 @@ def _write_source(cluster: Cluster, random: Random, records: int) -> tuple[list[
     settings |= {"socket.timeout.ms": "3000", "socket.connection.setup.timeout.ms": "2000"}
     shop, late = (Producer({**settings, "transactional.id": name}) for name in ("shop", "late"))
     committed: list[Row] = []
-    first_ms = int(time.time() * 1000) - 2 * records
+    first_ms = int(time.time() * 1000) - 2 * records - plan.age_days * 86_400_000
 
     def write(producer: Producer, count: int, *, commits: bool) -> None:
         def note(row: Row, error: object, message: object) -> None:
@@ -132,6 +151,13 @@ def _write_source(cluster: Cluster, random: Random, records: int) -> tuple[list[
             shop.abort_transaction()
         write(shop, records // _TRANSACTIONS, commits=True)
         shop.commit_transaction()
+    if plan.is_early:
+        plan.break_broker(cluster)
+        cluster.wait_until(lambda: cluster.overview(with_topics=False).brokers[plan.broker - 1].fenced, PATIENCE_S)
+        cluster.wait_for_leader("source", timeout=PATIENCE_S)
+        for number in range(_PARTITIONS):
+            written = cluster.produce("source", [Record("", 0, 0, first_ms, None, b"late")] * 10, partition=number)
+            committed += [(number, None, b"late", [], first_ms)] * len(written)
     return committed, late.commit_transaction if late_commits else late.abort_transaction
 
 
@@ -158,9 +184,8 @@ def _disturb(cluster: Cluster, plan: Plan, pipe: list[subprocess.Popen[bytes]], 
     """Apply the plan until both commands have exited, and leave the cluster whole."""
     requests: list[None] = []
     cluster.faults.add(FaultRule(delay=0.001, client_id=CLIENT_ID, when=lambda: bool(requests.append(None))))
-    is_paused = plan.fault == "pause"
-    repair = partial(cluster.resume if is_paused else cluster.restart, plan.broker)
-    broken_s = None
+    repair = partial(plan.repair_broker, cluster)
+    broken_s = time.monotonic() if plan.is_early else None
     is_repaired = is_signalled = False
     with ThreadPoolExecutor(1) as thread:
         ending = None
@@ -168,7 +193,7 @@ def _disturb(cluster: Cluster, plan: Plan, pipe: list[subprocess.Popen[bytes]], 
             if ending is None and len(requests) >= _OPEN_REQUESTS:
                 ending = thread.submit(end_late)
             if broken_s is None and len(requests) >= plan.fault_at:
-                cluster.pause(plan.broker) if is_paused else cluster.crash(plan.broker, plan.fault)  # type: ignore[arg-type]
+                plan.break_broker(cluster)
                 broken_s = time.monotonic()
             if broken_s and not is_repaired and time.monotonic() - broken_s > (plan.repair_s or float("inf")):
                 repair()
@@ -188,8 +213,8 @@ def run_copy(seed: int, records: int = RECORDS) -> Outcome:
     plan = Plan.draw(random, records)
     with Cluster(3, seed=seed) as cluster, tempfile.TemporaryFile("w+") as stderr:
         for topic in ("source", "copy"):
-            cluster.create_topic(topic, partitions=_PARTITIONS, config={"min.insync.replicas": 2})
-        committed, end_late = _write_source(cluster, random, records)
+            cluster.create_topic(topic, partitions=_PARTITIONS, config={"min.insync.replicas": 2, "retention.ms": -1})
+        committed, end_late = _write_source(cluster, random, records, plan)
         rules = [
             FaultRule(api, drop=True, after=True, client_id=CLIENT_ID, chance=random.uniform(0.05, 0.4), times=4)
             for api in _LOST_RESPONSES
