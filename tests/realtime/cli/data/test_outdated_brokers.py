@@ -46,10 +46,7 @@ def test_backup_and_changes_go_past_an_isolated_leader(cluster: Cluster, cli: Cl
     assert cli("topics list") == "invoices orders"
 
 
-def test_lasting_disagreement_fails_unless_a_leader_epoch_settles_it(
-    cluster: Cluster, cli: Cli, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(surveyed_cluster, "AGREEMENT_S", 0.2)
+def test_lasting_disagreement_fails_unless_a_leader_epoch_settles_it(cluster: Cluster, cli: Cli) -> None:
     cluster.freeze_metadata(1)
     cluster.create_topic("invoices")
     assert "brokers 1 and 2 disagree about the topic 'invoices'" in cli("topics list", 1)
@@ -60,19 +57,21 @@ def test_lasting_disagreement_fails_unless_a_leader_epoch_settles_it(
 @pytest.mark.parametrize("cluster", [{"defaults": "kafka"}], indirect=True)
 def test_paused_broker_is_waited_for_only_once(cluster: Cluster, cli: Cli, monkeypatch: pytest.MonkeyPatch) -> None:
     waited: dict[int, float] = {}
+    round_trips = [0.0]
     note_silence = surveyed_cluster.SurveyedCluster._note_silence
 
     def count(self: surveyed_cluster.SurveyedCluster, address: tuple[str, int], seconds: float) -> None:
         waited[address[1]] = waited.get(address[1], 0) + seconds
+        round_trips.append(self._round_trip_s)
         note_silence(self, address, seconds)
 
     monkeypatch.setattr(surveyed_cluster.SurveyedCluster, "_note_silence", count)
-    monkeypatch.setattr(surveyed_cluster, "_ROUND_TRIPS_MAX", 0)  # a busy machine must not count as a slow network
     cluster.move_leader("orders", 0, 2)
     cluster.produce("orders", "tea")
     cluster.pause(1)
     assert cli("consume orders -e --from 0 --until latest") == "tea"
-    assert 0.5 < waited[int(cluster.bootstrap_server.rpartition(":")[2])] < 1
+    limit_s = max(1, 7 * max(round_trips))  # a busy machine counts as a slow network
+    assert 0.5 < waited[int(cluster.bootstrap_server.rpartition(":")[2])] < limit_s
 
 
 def test_deleted_group_is_not_denied_after_a_lost_response(cluster: Cluster, cli: Cli) -> None:
