@@ -33,7 +33,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     topics = _topic_names(simulation)
     for topic in topics:
         simulation.records(topic, isolation="read_uncommitted")  # raises without a leader: the next may lack records
-    if loss := first_acked_loss(simulation.cluster, simulation.acked):
+    if loss := first_acked_loss(simulation):
         text = (
             f"a record acknowledged with acks={loss.acks} is gone. {loss.event}. "
             f"If the loss is intended, replace no_acked_lost with an assert on s.lost_records({loss.record.topic!r})"

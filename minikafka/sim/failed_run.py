@@ -11,7 +11,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
-from minikafka.sim.acked_losses import AckedLoss, first_acked_loss
+from minikafka.sim.acked_losses import AckedLoss, acked_if_known, first_acked_loss
 from minikafka.sim.applications.application_watch import ApplicationWatch
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.trace import escape_unprintable
@@ -57,7 +57,7 @@ class FailedRun:
     def capture_loss(self) -> None:
         """Store the first acknowledged record that is lost. Call this before the cluster closes."""
         if self.recorder is not None:
-            self.loss = first_acked_loss(self.simulation.cluster, self.simulation.acked)
+            self.loss = first_acked_loss(self.simulation)
 
     def capture_cluster_state(self) -> None:
         """Store the state of the cluster. Call this before the simulated machines stop."""
@@ -148,8 +148,7 @@ class FailedRun:
         """Yield the values at an offset: a lost one, acknowledged ones, and then those in broker logs."""
         if self.loss is not None and (self.loss.partition, self.loss.record.offset) == (partition, offset):
             yield self.loss.record.value or b""
-        image = self.simulation.invariants.model.image
-        for record in self.simulation.acked(partition.topic) if image and partition.topic in image.topics else ():
+        for record in acked_if_known(self.simulation, partition.topic, acks=1):
             if (record.partition, record.offset) == (partition.partition, offset):
                 yield record.value or b""
         for expected in self.simulation.invariants.model.partitions.values():

@@ -149,6 +149,20 @@ def test_acked_has_every_acknowledged_record_and_never_mistakes_an_unknown_for_n
     assert "check_invariants=False" in str(error)
 
 
+@pytest.mark.parametrize("check_invariants", [True, False])
+def test_run_with_a_loss_passes_although_its_acknowledged_records_are_unknown_at_the_end(check_invariants):
+    async def scenario(s):
+        s.cluster.isolate(s.cluster.leader("orders", 0))
+        await s.cluster.produce("orders", "tea", acks=1)
+        await s.cluster.wait_for_leader("orders")
+        s.network.heal()
+        await s.wait_until(lambda: s.lost_records("orders"))
+        if check_invariants:
+            await s.cluster.delete_topic("orders")
+
+    assert sim.run(scenario, seed=1, topics={"orders": 1}, check_invariants=check_invariants).error is None
+
+
 def test_link_without_values_is_refused():
     assert "set_link changes nothing" in str(play(lambda s: s.network.set_link("driver", 1)).error)
 
