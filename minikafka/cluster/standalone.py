@@ -21,9 +21,9 @@ from minikafka.broker.net.network import Network
 from minikafka.cluster.nodes.data_directory import DataDirectory
 from minikafka.cluster.nodes.hosting import BrokerEnvironment, DataDirectoryRefused, host_memory_limit_bytes
 from minikafka.cluster.nodes.node import Node
-from minikafka.cluster.nodes.protection_note import ProtectionNote
 from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
+from minikafka.cluster.security.protection_note import ProtectionNote
 from minikafka.cluster.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, format_host_port

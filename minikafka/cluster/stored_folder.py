@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 from minikafka.cluster.brokers import Brokers, initial_voters
 from minikafka.cluster.losses.loss_file import LossFile
 from minikafka.cluster.nodes.file_hosting import StoredCluster
-from minikafka.cluster.nodes.protection_note import ProtectionNote
 from minikafka.cluster.nodes.retention_note import RetentionNote
+from minikafka.cluster.security.protection_note import ProtectionNote
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.config_authorizer import STANDARD_AUTHORIZER, authorizer_config
 from minikafka.unpatched.files import Path

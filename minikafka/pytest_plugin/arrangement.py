@@ -20,7 +20,7 @@ from minikafka.faults import DropConnects, Fault, LinkFault, NetworkPartition, P
 
 if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
-    from minikafka.schema_registry.registry_server import RemainingFault
+    from minikafka.schema_registry.registry_faults import RemainingFault
 
 
 class Arrangement(Struct, frozen=True):

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from minikafka.cluster.faults.unfired_faults import DueFault
+    from minikafka.cluster.faults.lasting_faults import DueFault
 
 _STRAY_ADVICE = (
     "The records did not reach this test's cluster. Create and close the client in each test, or use one cluster "
@@ -103,11 +103,12 @@ class Verdicts:
         """Return the faults that still have to fire, and that no wider fixture has added."""
         if not clusters:
             return []
-        from minikafka.cluster.faults.unfired_faults import unfired_faults
+        from minikafka.cluster.internals import lasting_faults_of
         from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 
         own = (getattr(cluster, "_cluster", cluster) for cluster in clusters if not is_existing_cluster(cluster))
-        return [fault for cluster in own for fault in unfired_faults(cluster) if fault not in self._of_fixtures]
+        faults = (fault for cluster in own for fault in lasting_faults_of(cluster).unfired())
+        return [fault for fault in faults if fault not in self._of_fixtures]
 
 
 def _shared_clusters(config: pytest.Config) -> list[Any]:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.ids import TopicPartition
 
 if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
-
-if TYPE_CHECKING:
+    from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.losses.lost_batches import Loss
     from minikafka.cluster.views.partition_state import Record
     from minikafka.core.base.events import RecordsLost
@@ -34,26 +33,23 @@ class AckedLoss(NamedTuple):
         return TopicPartition(self.record.topic, self.record.partition)
 
 
-def acked_if_known(simulation: Simulation, topic: str, *, acks: int) -> list[Record]:
-    """Return `Simulation.acked` for a report, which must not fail for a deleted topic or in a run without a model."""
-    image = simulation.invariants.model.image
-    return simulation.acked(topic, acks=acks) if image is not None and topic in image.topics else []
-
-
-def first_acked_loss(simulation: Simulation) -> AckedLoss | None:
+def first_acked_loss(cluster: AsyncCluster, acked: Callable[..., list[Record]]) -> AckedLoss | None:
     """Return an acknowledged record of the first loss that has one.
 
     The cluster also lists committed records that were sent with acks=0, or whose request has failed.
+
+    Args:
+        acked: returns the acknowledged records of a topic, as `Simulation.acked` does.
     """
     by_topic: dict[str, dict[tuple[int, int], list[Record]]] = {}
-    for loss in brokers_of(simulation.cluster).losses.report().losses:
+    for loss in brokers_of(cluster).losses.report().losses:
         topic = loss.partition.topic
         if topic not in by_topic:
             by_topic[topic] = {}
-            for record in acked_if_known(simulation, topic, acks=1):
+            for record in acked(topic, acks=1):
                 by_topic[topic].setdefault((record.partition, record.offset), []).append(record)
         if (found := _first_acked_record(loss, by_topic[topic])) is not None:
-            return AckedLoss(found, "all" if found in acked_if_known(simulation, topic, acks=-1) else "1", loss.event)
+            return AckedLoss(found, "all" if found in acked(topic, acks=-1) else "1", loss.event)
     return None
 
 

@@ -6,6 +6,7 @@ Each check gets the simulation and returns the first problem as text, or None.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.cluster.internals import metadata_image_of
@@ -33,7 +34,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     topics = _topic_names(simulation)
     for topic in topics:
         simulation.records(topic, isolation="read_uncommitted")  # raises without a leader: the next may lack records
-    if loss := first_acked_loss(simulation):
+    if loss := first_acked_loss(simulation.cluster, partial(acked_if_known, simulation)):
         text = (
             f"a record acknowledged with acks={loss.acks} is gone. {loss.event}. "
             f"If the loss is intended, replace no_acked_lost with an assert on s.lost_records({loss.record.topic!r})"
@@ -141,6 +142,12 @@ def require_model_image(simulation: Simulation) -> MetadataImage:
     if image is None:
         raise RuntimeError("this call needs the records that check_invariants=False does not keep: remove that option")
     return image
+
+
+def acked_if_known(simulation: Simulation, topic: str, *, acks: int) -> list[Record]:
+    """Return `Simulation.acked` for a report, which must not fail for a deleted topic or in a run without a model."""
+    image = simulation.invariants.model.image
+    return simulation.acked(topic, acks=acks) if image is not None and topic in image.topics else []
 
 
 def _topic_names(simulation: Simulation) -> list[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import traceback
 from collections.abc import Iterator
+from functools import partial
 from types import TracebackType
 
 from minikafka.cluster.internals import brokers_of
@@ -11,8 +12,9 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
-from minikafka.sim.acked_losses import AckedLoss, acked_if_known, first_acked_loss
+from minikafka.sim.acked_losses import AckedLoss, first_acked_loss
 from minikafka.sim.applications.application_watch import ApplicationWatch
+from minikafka.sim.checks import acked_if_known
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.rules.invariants import Violation
@@ -57,7 +59,7 @@ class FailedRun:
     def capture_loss(self) -> None:
         """Store the first acknowledged record that is lost. Call this before the cluster closes."""
         if self.recorder is not None:
-            self.loss = first_acked_loss(self.simulation)
+            self.loss = first_acked_loss(self.simulation.cluster, partial(acked_if_known, self.simulation))
 
     def capture_cluster_state(self) -> None:
         """Store the state of the cluster. Call this before the simulated machines stop."""

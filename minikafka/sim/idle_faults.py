@@ -4,24 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
+from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.faults.request_faults import IS_RANDOM_FAULT
-from minikafka.cluster.faults.unfired_faults import unfired_faults
-from minikafka.cluster.internals import metadata_image_of
+from minikafka.cluster.internals import lasting_faults_of, metadata_image_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.faults import CreateTopic, Fault, LinkFault
 from minikafka.sim.engine.sim_errors import IdleFault
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
+from minikafka.sim.engine.sim_network import SimNetwork
+from minikafka.sim.model.partition_model import ClusterModel
 
 
 class IdleFaults:
     """Notes what the faults of one run name. Only the end of the run shows that a name was wrong."""
 
-    def __init__(self, simulation: Simulation) -> None:
-        self._simulation = simulation
+    def __init__(self, cluster: AsyncCluster, network: SimNetwork, model: ClusterModel) -> None:
+        self._cluster = cluster
+        self._network = network
+        self._model = model
         self._by_host: dict[str, Fault] = {}
         self._by_topic: dict[str, Fault] = {}
         self._topics: dict[str, None] = {}
@@ -42,26 +42,24 @@ class IdleFaults:
             self._note_topics()
             self._by_topic.setdefault(topic, fault)
 
-    def on_chaos(self, first_s: float, until_s: float) -> None:
-        """Note a call of `chaos` whose first fault can come at `first_s`."""
-        if first_s >= until_s and self._late_chaos is None:
+    def on_chaos(self, now_s: float, pause_s_min: float, until_s: float) -> None:
+        """Note a call of `chaos` with kinds of faults."""
+        if now_s + pause_s_min >= until_s and self._late_chaos is None:
             self._late_chaos = (
-                f"chaos(until={until_s:g}) at second {self._simulation.now:.3f} ended before its first fault, because "
+                f"chaos(until={until_s:g}) at second {now_s:.3f} ended before its first fault, because "
                 "until counts from the start of the run. Give a later time, such as until=s.now + 30"
             )
 
     def raise_for_idle_fault(self) -> None:
         """Raise `IdleFault` if a fault has never acted."""
-        if not self._simulation.random_faults:
-            return  # a shrunk test can end before its faults have a target
         for problem in self._problems():
             raise IdleFault(problem)
 
     def _problems(self) -> Iterator[str]:
-        yield from (fault.explain_unfired() for fault in unfired_faults(self._simulation.cluster))
+        yield from (fault.explain_unfired() for fault in lasting_faults_of(self._cluster).unfired())
         if self._late_chaos is not None:
             yield self._late_chaos
-        network = self._simulation.network
+        network = self._network
         for name, fault in network.missing_hosts.items():
             hosts = ", ".join(host for host in network.hosts if host not in network.missing_hosts)
             yield (
@@ -87,7 +85,7 @@ class IdleFaults:
 
     def _note_topics(self) -> None:
         # The model also has the partitions of deleted topics.
-        partitions = self._simulation.invariants.model.partitions.values()
+        partitions = self._model.partitions.values()
         self._topics |= dict.fromkeys(partition.name.rpartition("-")[0] for partition in partitions)
         with suppress(KafkaError):  # no broker is running
-            self._topics |= dict.fromkeys(metadata_image_of(self._simulation.cluster).topics)
+            self._topics |= dict.fromkeys(metadata_image_of(self._cluster).topics)

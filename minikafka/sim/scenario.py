@@ -282,7 +282,8 @@ async def _run_and_shut_down(scenario: Scenario, run: FailedRun, applications: A
     value = await _call_scenario(scenario, simulation)
     if not simulation.has_own_verdict:
         applications.raise_for_dead_task()  # before the end of the cluster, which any application may die of
-        simulation.idle_faults.raise_for_idle_fault()
+        if simulation.random_faults:  # a shrunk test can end before its faults have a target
+            simulation.idle_faults.raise_for_idle_fault()
     run.capture_loss()  # for the picture
     await simulation.end()
     return value

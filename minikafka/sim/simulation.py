@@ -267,8 +267,7 @@ class Simulation:
         self.loop = loop
         self.seed = loop.seed
         self.rng = random.Random(f"{loop.seed}:scenario")  # noqa: S311 - reproducible
-        self.faults = 0
-        self.operations = 0
+        self.faults = self.operations = 0
         self.down_at_once = 1
         self.random_faults = True
         self.has_own_verdict = False  # `check`, experiments and trials judge dead clients and idle faults themselves
@@ -309,7 +308,7 @@ class Simulation:
         self._chaos: list[asyncio.Task[None]] = []
         self._called: list[asyncio.Task[None]] = []
         self._found: dict[object, list[Record]] | None = None
-        self.idle_faults = IdleFaults(self)
+        self.idle_faults = IdleFaults(self.cluster, self.network, self.invariants.model)
         self.on_fault.extend((self._permit_requested_election, self.idle_faults.on_fault))
 
     def _permit_requested_election(self, fault: Fault) -> None:
@@ -660,7 +659,7 @@ class Simulation:
         """
         _check_chaos_arguments(kinds, every)
         if kinds:
-            self.idle_faults.on_chaos(self.now + min(every), until)
+            self.idle_faults.on_chaos(self.now, min(every), until)
         if not self.random_faults:
             kinds = ()
         task: asyncio.Task[None] = self.loop.create_task(self._inject_random_faults(kinds, every, until))

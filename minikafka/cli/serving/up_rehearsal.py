@@ -21,7 +21,7 @@ from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, schema_registry_of, security_of
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster, require_broker_folders_and_logs
-from minikafka.cluster.nodes.protection_note import ProtectionNote
+from minikafka.cluster.security.protection_note import ProtectionNote
 from minikafka.system import expand_home
 
 

@@ -10,7 +10,7 @@ from minikafka import AsyncCluster, faults, sim
 from minikafka.cli import main
 from minikafka.http.server import HttpServer
 from minikafka.schema_registry.errors import RegistryError
-from minikafka.schema_registry.registry_server import RegistryFaults
+from minikafka.schema_registry.registry_faults import RegistryFaults
 
 
 async def register(cluster, subject="a"):

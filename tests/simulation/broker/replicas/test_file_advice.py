@@ -28,7 +28,7 @@ FOLLOWED = {
     "cli/serving/broker_command.py": 1,  # in tests/realtime/cli/serving/test_broker_processes.py
     "cli/settings/project_file.py": 1,  # moves a key within minikafka.toml, and no file
     "cluster/nodes/file_hosting.py": 3,  # in test_stored_cluster.py and test_starts_from_files.py
-    "cluster/nodes/protection_note.py": 1,  # in tests/realtime/cluster/nodes/test_protection_note.py
+    "cluster/security/protection_note.py": 1,  # in tests/realtime/cluster/security/test_protection_note.py
     "cluster/nodes/retention_note.py": 1,  # in tests/realtime/cluster/nodes/test_retention_note.py
     "cluster/importing/partition_directories.py": 2,  # in tests/realtime/cluster/importing/test_importing.py
     "cluster/security/run_certificates.py": 1,  # a certificate, which has no records
