@@ -46,6 +46,7 @@ class Schedule:
         self._new_member = new_member
         self._judge = judge
         self._numbers = count()
+        self._has_elected = False
 
     async def run(self):
         await self._create_topic()
@@ -75,11 +76,13 @@ class Schedule:
         else:
             steps += [self._start] * 8 + [self.start_with_seek] * 2 + [self.reset_offsets] * 3 * bool(group.plan.name)
         can = self.plan.abilities
+        # librdkafka ignores the leaders of a re-created topic, if their epochs are lower than those that it knows.
+        keeps_old_leaders = self._has_elected and self.plan.library.startswith("confluent")
         is_possible = {
             self.seek: can.seeks,
             self.start_with_seek: can.seeks_at_start and (can.assigns_in_group or bool(group.plan.name)),
             self.elect_unclean_leader: can.resets_beyond_end,
-            self.recreate_topic: can.follows_new_topic,
+            self.recreate_topic: can.follows_new_topic and not keeps_old_leaders,
         }
         return [step for step in steps if is_possible.get(step, True)]
 
@@ -238,6 +241,7 @@ class Schedule:
         await self._resume_all()
         await self.cluster.wait_in_sync(timeout=PATIENCE_S)
         state = self.cluster.describe(TOPIC, 0)
+        self._has_elected = True
         [follower] = set(state.replicas) - {state.leader}
         self.story.append(f"stop the follower {follower}")
         await self.cluster.stop(follower)
