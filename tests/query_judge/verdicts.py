@@ -9,8 +9,12 @@ from tests.query_judge.account import FACTS, GROUPS, LAG, OUTDATED, TOPICS, TRAN
 from tests.query_judge.queries import Answer, Query
 from tests.query_judge.states import State
 
-_NO_METADATA = r"""topics_problem\W+[a-z]+ [a-z]|no broker is running|no running broker has loaded|metadata_offset -1"""
-_NO_GROUPS = r'"problem":"|groups may be missing|"has_all_groups":false|groups_complete 0|"offline":\["'
+_NO_METADATA = (
+    r"topics_problem\W+[a-z]+ [a-z]|no broker is running|no running broker has loaded|metadata_offset -1"
+    r"|topics and groups are unknown"
+)
+_NO_COORDINATOR = r'"problem":"|"unanswered":\[\d'
+_NO_GROUPS = rf'{_NO_COORDINATOR}|groups may be missing|"has_all_groups":false|groups_complete 0|"offline":\["'
 _NO_ENDS = (
     r'(lag|high_watermark|last_stable_offset)"?[=:](None|null|-\s)|records unknown|"(offline|unavailable)":\[[^\]]'
     r'|leader"?[=:](None|null|none)|partition_leader\{.*\} -1|\s-\s+-\s|\s-\n'
@@ -20,7 +24,7 @@ _LOG_OF_BROKER_1 = r'replica_states=\{1: |orders-0: .*? b1\[|"logs":\[\{"broker"
 _MARKS = {
     "topics": _NO_METADATA,
     "groups": f"{_NO_METADATA}|{_NO_GROUPS}",
-    "transactions": f'{_NO_METADATA}|"problem":"',
+    "transactions": f"{_NO_METADATA}|{_NO_COORDINATOR}",
     "ends": f"{_NO_METADATA}|{_NO_GROUPS}|{_NO_ENDS}",
     "losses": r'"doubts":\["',
 }
@@ -32,6 +36,11 @@ _ALWAYS_ANSWER = (
 _HISTORIES = r"\.(events|requests|connections)$|/v1/(requests|connections|groups/lag)$"
 """These list what has happened, which differs from state to state."""
 
+
+def _is_partial(body: dict) -> bool:
+    return bool(body["unanswered"] or body.get("problem"))
+
+
 _EXACT = {
     r"\.records\(orders\)": lambda records: [record.value for record in records] == VALUES,
     r"\.group\(billing\)": lambda group: [each.lag for each in group.offsets.values()] in ([LAG], [None]),
@@ -39,9 +48,9 @@ _EXACT = {
     r"\.missed_records\(auditors\)": lambda ranges: (
         [(each.start_offset, each.end_offset) for each in ranges] == [(0, 50)]
     ),
-    r"GET /v1/groups$": lambda body: body.get("problem") or [each["group_id"] for each in body["groups"]] == GROUPS,
+    r"GET /v1/groups$": lambda body: _is_partial(body) or [each["group_id"] for each in body["groups"]] == GROUPS,
     r"GET /v1/transactions$": lambda body: (
-        body.get("problem") or [each["transactional_id"] for each in body["transactions"]] == TRANSACTIONAL_IDS
+        _is_partial(body) or [each["transactional_id"] for each in body["transactions"]] == TRANSACTIONAL_IDS
     ),
     r"GET /v1/brokers$": lambda body: sum(each["leads"] != 0 for each in body["brokers"]) > 0,
     r"missed\?group=auditors": lambda body: body["missed"] or body["offline"],

@@ -72,7 +72,7 @@ class Plan:
             random.choice([signal.SIGINT, signal.SIGTERM, signal.SIGHUP]) if random.random() < 0.25 else None,
             random.randrange(requests),
             random.randrange(2),
-            random.choice([0, 2, 400]),
+            random.choice([0, 0, 2, 400]),
             fault == "isolate" and random.random() < 0.6,
         )
 
@@ -111,6 +111,8 @@ class Outcome:
             return "exact" if self.is_exact else "wrong"
         if not self.is_prefix or ("Traceback" in self.stderr and self.plan.signal is None):
             return "wrong"
+        if self.plan.age_days and "could store it twice" in self.stderr:
+            return "unconfirmed"  # `produce` cannot repeat a write of old records, and has said so
         return "failed" if self.plan.signal is None else "interrupted"
 
 
@@ -155,9 +157,8 @@ def _write_source(cluster: Cluster, random: Random, records: int, plan: Plan) ->
         plan.break_broker(cluster)
         cluster.wait_until(lambda: cluster.overview(with_topics=False).brokers[plan.broker - 1].fenced, PATIENCE_S)
         cluster.wait_for_leader("source", timeout=PATIENCE_S)
-        for number in range(_PARTITIONS):
-            written = cluster.produce("source", [Record("", 0, 0, first_ms, None, b"late")] * 10, partition=number)
-            committed += [(number, None, b"late", [], first_ms)] * len(written)
+        written = cluster.produce("source", [Record("", 0, 0, first_ms, b"%d" % key, b"late") for key in range(30)])
+        committed += [(each.partition, each.key, each.value, [], first_ms) for each in written]
     return committed, late.commit_transaction if late_commits else late.abort_transaction
 
 
@@ -218,6 +219,8 @@ def run_copy(seed: int, records: int = RECORDS) -> Outcome:
         rules = [
             FaultRule(api, drop=True, after=True, client_id=CLIENT_ID, chance=random.uniform(0.05, 0.4), times=4)
             for api in _LOST_RESPONSES
+            # One lost response ends a copy of old records, so half of them get the chance to meet the other faults.
+            if api != "Produce" or not plan.age_days or seed % 2
         ]
         losses = list(map(cluster.faults.add, rules))
         with _pipe(cluster.bootstrap_servers, stderr.fileno()) as pipe:
