@@ -45,8 +45,8 @@ def ask_all(state: State, defaults: str | None, only: str) -> list[tuple[Query, 
         timeout_s = PATIENCE_S if state.is_available else _IMPATIENT_S
         queries = [
             *find_methods(cluster),
-            # Its requests have no shorter timeout than 30 seconds.
-            *(find_methods(existing, "ExistingCluster") if state.has_failover else ()),
+            # Without a controller, many of its queries would wait for a minute.
+            *(find_methods(existing, "ExistingCluster") if state.is_available or state.has_quorum else ()),
             *find_routes(server.url),
             *find_commands(cluster.bootstrap_servers, server.url, timeout_s),
         ]

@@ -20,6 +20,7 @@ class State(NamedTuple):
         before, after: the faults before and after the late facts are written.
         has_failover: False keeps the brokers' sessions alive, so that the state lasts.
         is_available: a majority has everything, so each query must answer.
+        has_quorum: a controller is active, although a query may fail.
         former_leader: a broker that no answer may name as the leader of `orders`.
         asks_brokers: False leaves out the queries that use Kafka's protocol.
         version: the release of Kafka to emulate.
@@ -29,6 +30,7 @@ class State(NamedTuple):
     after: Callable = lambda cluster: None
     has_failover: bool = True
     is_available: bool = False
+    has_quorum: bool = False
     former_leader: int | None = None
     asks_brokers: bool = True
     version: str | None = None
@@ -109,7 +111,7 @@ STATES = {
     "all-paused": State(after=pause(1, 2, 3), has_failover=False),
     "no-quorum": State(after=crash(2, 3)),
     "no-quorum-or-coordinator": State(after=crash(1, 2)),
-    "no-leader": State(after=stop_only_replica),
+    "no-leader": State(after=stop_only_replica, has_quorum=True),
     "coordinator-crashed": State(after=crash(1), has_failover=False),
     "coordinator-paused": State(after=pause(1), has_failover=False),
     # Since 4.0, a coordinator does not wait for the end of its log to be committed.
@@ -118,6 +120,6 @@ STATES = {
     "follower-isolated": State(before=isolate_follower, is_available=True, former_leader=1),
     # No request can show that the only broker which responds is outdated.
     "only-isolated-left": State(before=isolate, after=crash(2, 3), former_leader=1, asks_brokers=False),
-    "frozen": State(before=lambda cluster: cluster.freeze_metadata(1)),
+    "frozen": State(before=lambda cluster: cluster.freeze_metadata(1), has_quorum=True),
     "former-leader-frozen": State(before=freeze_leader, is_available=True, former_leader=1),
 }

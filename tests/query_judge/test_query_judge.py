@@ -33,7 +33,7 @@ PLANTED_BUGS = {
     "the first broker is trusted": (
         "leader-isolated",
         "consume orders",
-        (surveyed_cluster, "find_current_brokers", lambda metadata: [min(metadata)]),
+        (surveyed_cluster, "find_outdated_brokers", lambda metadata: sorted(metadata)[1:]),
     ),
 }
 """The state and the query that show the bug, and what replaces a function."""

@@ -9,6 +9,7 @@ from msgspec import Struct
 
 from minikafka.cli.discovery.bootstrap import connect
 from minikafka.cli.discovery.cluster_lookup import DEFAULT_REGISTRY, ClusterAddresses, find_cluster_addresses
+from minikafka.cli.discovery.failover_connections import FailoverCluster
 from minikafka.cli.discovery.known_clusters import (
     Effect,
     advise_start,
@@ -21,7 +22,7 @@ from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.remote.surveyed_cluster import Agreement, SurveyedCluster
+from minikafka.cluster.remote.surveyed_cluster import Agreement
 from minikafka.core.base.addresses import format_host_port
 from minikafka.system import join_shell_command
 
@@ -36,7 +37,7 @@ class ClusterClients:
         place: names the cluster in messages.
     """
 
-    def __init__(self, cluster: RemoteCluster, addresses: ClusterAddresses, options: ConnectionOptions) -> None:
+    def __init__(self, cluster: FailoverCluster, addresses: ClusterAddresses, options: ConnectionOptions) -> None:
         self.cluster = cluster
         self.admin = AdminClient(cluster.send_admin_request, retry_s=options.timeout_s)
         self.addresses = addresses
@@ -121,7 +122,7 @@ class ConnectionOptions(Struct, frozen=True):
         return run_until_signal(connect_and_run(), is_complete=is_complete)
 
 
-async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) -> SurveyedCluster:
+async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) -> FailoverCluster:
     try:
         return await connect(addresses.bootstrap_servers, addresses.security, timeout_s)
     except ConnectionLost as error:

@@ -85,11 +85,12 @@ async def _default_factors(clients: ClusterClients) -> Sequence[int]:
     """
 
     async def read_configs() -> dict[str, int]:
-        await clients.cluster.describe_topics([])
-        broker = clients.cluster.controller
+        broker = await clients.cluster.find_live_broker()
+        if broker < 0:  # a bootstrap address, because the advertised ones are out of reach
+            return {}
         resource = {"resource_type": _BROKER_RESOURCE, "resource_name": str(broker)}
         shape: Shape = {"resources": [{**resource, "configuration_keys": [SHORTCUTS, _DEFAULT_FACTOR]}]}
-        (result,) = (await clients.cluster.send_admin_request(broker, ApiKey.DESCRIBE_CONFIGS, shape, None)).results
+        (result,) = (await clients.cluster.request(broker, ApiKey.DESCRIBE_CONFIGS, shape)).results
         if KafkaError(result.error_code).retriable:
             raise KafkaError(result.error_code, result.error_message)
         return {entry.name: entry.config_source for entry in result.configs}

@@ -60,13 +60,17 @@ class FailoverCluster(SurveyedCluster):
             if key in _FOR_ANY_BROKER:
                 return await self._request_from_any_broker(key, shape)
             # Since KIP-590, every broker forwards to the controller, unless it is cut off.
-            try:
-                await self.describe_topics([])
-                broker_id, _ = await self._first_to_succeed(self._connection, self._controller_or_any_broker())
-            except ConnectionLost as error:
-                raise RequestNotSent(str(error)) from error
-            return await self.request(broker_id, key, shape, max_version)
+            return await self.request(await self.find_live_broker(), key, shape, max_version)
         return await super().send_admin_request(broker_id, key, shape, max_version)
+
+    async def find_live_broker(self) -> int:
+        """Return a broker that is not known to be cut off and accepts a connection, if possible the controller."""
+        try:
+            await self.describe_topics([])
+            broker_id, _ = await self._first_to_succeed(self._connection, self._controller_or_any_broker())
+        except ConnectionLost as error:
+            raise RequestNotSent(str(error)) from error
+        return broker_id
 
     async def request(
         self,
@@ -159,7 +163,7 @@ class FailoverCluster(SurveyedCluster):
     ) -> tuple[int, T]:
         """Return the first broker for which a step succeeds, and the result."""
         known = [*sorted(self.brokers), *(_FIRST_BOOTSTRAP_ID - index for index in range(len(self._bootstrap)))]
-        known.sort(key=lambda broker_id: broker_id != preferred)
+        known.sort(key=lambda broker_id: (not self._may_wait(broker_id), broker_id != preferred))
         now = asyncio.get_running_loop().time
 
         async def try_broker(broker_id: int) -> T:

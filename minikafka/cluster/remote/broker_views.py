@@ -63,8 +63,8 @@ def listed_brokers(metadata: Any) -> list[int]:
     return sorted(broker.node_id for broker in metadata.brokers)
 
 
-def find_current_brokers(metadata: Mapping[int, Any]) -> list[int]:
-    """Return the brokers whose Metadata responses about all topics give no sign of being outdated.
+def find_outdated_brokers(metadata: Mapping[int, Any]) -> list[int]:
+    """Return the brokers whose Metadata responses about all topics are behind those of the others.
 
     A lower leader epoch in any partition proves that a broker is behind. If the epochs do not show it,
     because the broker led nothing, it is enough that most of the remaining brokers report it as fenced.
@@ -75,7 +75,8 @@ def find_current_brokers(metadata: Mapping[int, Any]) -> list[int]:
         highest |= {partition: epoch for partition, epoch in known.items() if epoch > highest.get(partition, -2)}
     newest = [broker for broker, known in epochs.items() if known.items() <= highest.items()]
     listings = [listed_brokers(metadata[broker]) for broker in newest]
-    return [broker for broker in newest if 2 * sum(broker in each for each in listings) >= len(listings)]
+    current = [broker for broker in newest if 2 * sum(broker in each for each in listings) >= len(listings)]
+    return [broker for broker in metadata if broker not in current]
 
 
 def _leader_epochs(metadata: Any) -> dict[object, int]:

@@ -17,8 +17,8 @@ from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed
 from minikafka.cluster.remote.broker_views import (
     Facts,
     facts_of,
-    find_current_brokers,
     find_disagreement,
+    find_outdated_brokers,
     listed_brokers,
 )
 from minikafka.core.base.addresses import format_host_port
@@ -107,8 +107,8 @@ class SurveyedCluster(RemoteCluster):
             with_replicas = self.agreement == "replicas"
             facts = {broker: facts_of(key, each, with_replicas=with_replicas) for broker, each in responses.items()}
             if find_disagreement(facts) or (key is ApiKey.METADATA and _list_different_brokers(responses)):
-                current = find_current_brokers(await self._ask_all(ApiKey.METADATA, _ALL_TOPICS))
-                facts = {broker: each for broker, each in facts.items() if broker in current} or facts
+                outdated = find_outdated_brokers(await self._ask_all(ApiKey.METADATA, _ALL_TOPICS))
+                facts = {broker: each for broker, each in facts.items() if broker not in outdated} or facts
             disagreement = find_disagreement(facts)
             first = facts | first
             # If all answers keep changing, all brokers follow the controller of a busy cluster.
