@@ -37,7 +37,6 @@ _FIRST_BOOTSTRAP_ID = -2
 """Bootstrap addresses count down from this id, because -1 stands for no broker."""
 _BOOTSTRAP_RETRIES = 3
 """A listener with another security protocol closes every connection, but a lost response only one."""
-_FOR_ANY_BROKER = (*LOOKUPS, ApiKey.INIT_PRODUCER_ID)
 _NOT_REPEATABLE = (ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.CREATE_PARTITIONS, ApiKey.DELETE_GROUPS)
 
 
@@ -56,9 +55,9 @@ class FailoverCluster(SurveyedCluster):
         self, broker_id: int | None, key: ApiKey, shape: Shape, max_version: int | None
     ) -> Any:
         """Send a request of an `AdminClient`. A change goes to a single broker, which has proved to be alive."""
-        if broker_id is None:
-            if key in _FOR_ANY_BROKER:
-                return await self._request_from_any_broker(key, shape)
+        if broker_id is None and key is ApiKey.INIT_PRODUCER_ID:
+            return await self._request_from_first_broker(key, shape)
+        if broker_id is None and key not in LOOKUPS:
             # Since KIP-590, every broker forwards to the controller, unless it is cut off.
             return await self.request(await self.find_live_broker(), key, shape, max_version)
         return await super().send_admin_request(broker_id, key, shape, max_version)

@@ -77,6 +77,14 @@ class SurveyedCluster(RemoteCluster):
         await asyncio.gather(*probes, return_exceptions=True)
         await super().close()
 
+    async def send_admin_request(
+        self, broker_id: int | None, key: ApiKey, shape: Shape, max_version: int | None
+    ) -> Any:
+        """Send a request of an `AdminClient`. A lookup that names no broker goes to all of them."""
+        if broker_id is None and key in LOOKUPS:
+            return await self._request_from_any_broker(key, shape)
+        return await super().send_admin_request(broker_id, key, shape, max_version)
+
     async def _request_from_any_broker(self, key: ApiKey, shape: Shape) -> Any:
         if key not in LOOKUPS or not self.brokers:
             return await self._request_from_first_broker(key, shape)
