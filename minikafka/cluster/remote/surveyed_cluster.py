@@ -35,6 +35,8 @@ Agreement: TypeAlias = Literal["none", "leaders", "replicas"]
 LOOKUPS = (ApiKey.METADATA, ApiKey.FIND_COORDINATOR, ApiKey.DESCRIBE_CONFIGS)
 AGREEMENT_S = 2.0
 """The time in which brokers that follow the controller apply the same change."""
+_DISAGREEMENTS_MIN = 3
+"""A single round can take all that time, and meet a change that is just being applied."""
 PATIENCE_S = 0.8
 """How long the lookups wait for a silent broker, all together."""
 _ROUND_TRIPS_MAX = 6
@@ -109,7 +111,7 @@ class SurveyedCluster(RemoteCluster):
             KafkaError: BROKER_NOT_AVAILABLE if these brokers keep disagreeing.
         """
         now = asyncio.get_running_loop().time
-        deadline = now() + AGREEMENT_S
+        disagreed_at: list[float] = []
         first: dict[int, Facts] = {}
         while responses := await self._ask_all(key, shape):
             with_replicas = self.agreement == "replicas"
@@ -122,7 +124,8 @@ class SurveyedCluster(RemoteCluster):
             # If all answers keep changing, all brokers follow the controller of a busy cluster.
             if not disagreement or self.agreement == "none" or all(facts[each] != first[each] for each in facts):
                 return max((responses[broker] for broker in facts), key=partial(_count_partitions, key))
-            if now() >= deadline:
+            disagreed_at.append(now())
+            if len(disagreed_at) >= _DISAGREEMENTS_MIN and now() - disagreed_at[0] >= AGREEMENT_S:
                 subject, one, other = disagreement
                 raise KafkaError(
                     ErrorCode.BROKER_NOT_AVAILABLE,

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Iterator
+from typing import Any
 
 import pytest
 
@@ -11,6 +13,8 @@ from minikafka.cli import main
 from minikafka.cluster.client.cluster_connections import CLIENT_ID
 from minikafka.cluster.remote import surveyed_cluster
 from minikafka.core.metadata import describe
+from minikafka.core.wire.shapes import Shape
+from minikafka.core.wire.versions import ApiKey
 from tests.support.patience import PATIENCE_S
 
 Cli = Callable[..., str]
@@ -52,6 +56,23 @@ def test_lasting_disagreement_fails_unless_a_leader_epoch_settles_it(cluster: Cl
     assert "brokers 1 and 2 disagree about the topic 'invoices'" in cli("topics list", 1)
     cluster.move_leader("orders", 0, cluster.leader("orders", 0) % 3 + 1)
     assert cli("topics list") == "invoices orders"
+
+
+def test_disagreement_in_a_slow_round_gets_another_look(
+    cluster: Cluster, cli: Cli, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ask_all = surveyed_cluster.SurveyedCluster._ask_all
+    delays = [surveyed_cluster.AGREEMENT_S]
+
+    async def ask_slowly_once(self: surveyed_cluster.SurveyedCluster, key: ApiKey, shape: Shape) -> dict[int, Any]:
+        await asyncio.sleep(delays.pop() if delays else 0)
+        return await ask_all(self, key, shape)
+
+    monkeypatch.setattr(surveyed_cluster.SurveyedCluster, "_ask_all", ask_slowly_once)
+    cluster.produce("orders", "tea")
+    fault = cluster.faults.add(FaultRule("Metadata", error="LEADER_NOT_AVAILABLE", topic="orders", broker=1, times=1))
+    assert cli("consume orders -e") == "tea"
+    assert fault.fired
 
 
 @pytest.mark.parametrize("cluster", [{"defaults": "kafka"}], indirect=True)
