@@ -31,6 +31,6 @@ Where to find the code
     to the controller       quorum/, forwarding.py, envelope.py, forwarded_client.py
     partitions              partition.py, replicas/, fetch/, memory_limit.py
     groups, transactions    coordinators/, shares/
-    clients                 connected_clients.py, client_telemetry.py, reads/, races/
+    clients                 clients/, client_telemetry.py, races/, ledgers.py
     events                  event_history.py, event_text.py, leader_watch.py
 """

@@ -12,7 +12,7 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, Protocol
 
 from minikafka.broker.background_work import BackgroundWork
-from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
@@ -299,10 +299,15 @@ class Broker:
         )
         self.share_state = ShareCoordinatorRegistry(services, replicas)
 
+    @property
+    def clients(self) -> ClientHistory:
+        """What the cluster remembers about its clients."""
+        return self.replicas.clients
+
     @cached_property
-    def clients(self) -> ConnectedClients:
-        """What the broker has seen of the client on each connection."""
-        return ConnectedClients(self.clock)
+    def client_software(self) -> dict[int, tuple[str, str]]:
+        """The name and version of the client's library (KIP-511), by the number of its connection."""
+        return {}
 
     @cached_property
     def authorizer(self) -> StandardAuthorizer | None:
@@ -374,7 +379,7 @@ class Broker:
     def on_disconnect(self, connection_id: int) -> None:
         """Forget the client of a closed connection, and release its share records."""
         self.groups.connected.on_disconnect(connection_id)
-        self.clients.on_disconnect(connection_id)
+        self.client_software.pop(connection_id, None)
         if connection_id in self.idle_partitions:
             self.idle_partitions.pop(connection_id).clear()
         if "telemetry" in vars(self):

@@ -40,7 +40,7 @@ class MissedBody(Fields):
     group: str
     missed: list[MissedRangeBody]
     uncertain: Annotated[list[MissedRangeBody], openapi_description("The ranges that it may have missed.")]
-    uncertainty: Annotated[str | None, openapi_description("Why they are uncertain; null if there are none.")]
+    uncertainty: Annotated[str | None, openapi_description("Why `missed` may be incomplete; null if it is not.")]
     offline: Annotated[list[str], openapi_description("Partitions without a leader, whose ranges are incomplete.")]
 
 
@@ -73,7 +73,7 @@ async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
     brokers.view.image()  # raises an error if the topics are unknown
     totals = []
     offline: set[TopicPartition] = set()
-    for name in sorted(brokers.traffic.reads.groups) if wanted is None else [wanted]:
+    for name in sorted(brokers.clients.ledger.groups) if wanted is None else [wanted]:
         misses = find_misses(brokers, name)
         totals += [{"group_id": name, **total._asdict()} for total in total_misses(name, misses.certain)]
         offline.update(misses.offline)

@@ -13,7 +13,7 @@ Where to find the code
     what pytest sees          fixtures.py, options.py, names.py, marker.py
     a cluster for one test    cluster_per_test.py, cluster_setup.py, cluster_lifetime.py, seeds.py
     the shared cluster        shared_cluster.py, wider_fixtures.py, environment.py
-    its reset                 resets.py, arrangement.py, differences.py
+    its reset                 resets.py, arrangement.py
     in place of a cluster     bootstrap_option.py, container_hook.py, simulated_tests.py
     after a test              failure_report.py, services.py, verdicts.py
     the closing summary       closing_summary.py

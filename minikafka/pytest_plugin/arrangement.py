@@ -10,11 +10,12 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import broker_faults_of, brokers_of, schema_registry_of, waits_of
 from minikafka.cluster.nodes.local_hosting import LocalHosting
+from minikafka.core.base.mappings import apply_changes, apply_to_items
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.faults import DropConnects, Fault, LinkFault, NetworkPartition, Pause
 
@@ -133,3 +134,17 @@ def _has_failed_over_as(image: MetadataImage, saved: MetadataImage) -> bool:
         if name in image.topics
         for old, new in zip(topic.partitions, image.topics[name].partitions, strict=False)
     )
+
+
+def apply_arrangement_difference(base: Arrangement, before: Arrangement, after: Arrangement) -> Arrangement:
+    """Return `base` with the changes from `before` to `after`."""
+    fields = asdict(base)
+    for name, original in fields.items():
+        old, new = getattr(before, name), getattr(after, name)
+        if isinstance(new, tuple):
+            fields[name] = apply_to_items(original, old, new)
+        elif isinstance(new, dict) and name != "registry_users":
+            fields[name] = apply_changes(original, old, new)
+        elif old != new:
+            fields[name] = new
+    return Arrangement(**fields)

@@ -8,13 +8,14 @@ from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.internals import brokers_of, snapshots_of
+from minikafka.cluster.snapshots.merging import apply_snapshot_difference, copy_snapshot
 from minikafka.cluster.snapshots.saved_cluster import SavedCluster, log_offsets_by_broker
 from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
-from minikafka.pytest_plugin.arrangement import Arrangement, put_arrangement_back, save_arrangement
-from minikafka.pytest_plugin.differences import (
+from minikafka.pytest_plugin.arrangement import (
+    Arrangement,
     apply_arrangement_difference,
-    apply_snapshot_difference,
-    copy_snapshot,
+    put_arrangement_back,
+    save_arrangement,
 )
 
 if TYPE_CHECKING:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.reads.group_progress import GroupProgress
-from minikafka.broker.reads.read_ledger import ReadLedger
+from minikafka.broker.clients.group_ledger import GroupLedger
+from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.missed.miss_finder import MissFinder
 from tests.miss_judge.runs import run_on_sockets, simulate
 
@@ -13,14 +13,14 @@ SEEDS = (0, 1, 7, 54, 57, 67, 93, 205, 243, 269, 270, 317, 324, 348, 415, 421, 4
 """From 7 on, each has shown a bug, most of them with `assign()` or a re-created topic."""
 
 
-def name_every_skip_a_seek(progress, origin, move, reason, add_skip=GroupProgress._add_skip, **options):
-    add_skip(progress, origin, move, "seek", **options)
+def name_every_skip_a_seek(trail, origin, move, reason, add_skip=Trail._add_skip, **options):
+    add_skip(trail, origin, move, "seek", **options)
 
 
 PLANTED_BUGS = {
-    "deletions are not noted": ("not listed", ReadLedger, "on_deleting", lambda *_: None),
-    "every skip is a seek": ("wrong reason", GroupProgress, "_add_skip", name_every_skip_a_seek),
-    "a commit confirms nothing": ("was received", GroupProgress, "_confirm", lambda *_: []),
+    "deletions are not noted": ("not listed", GroupLedger, "on_deleting", lambda *_: None),
+    "every skip is a seek": ("wrong reason", Trail, "_add_skip", name_every_skip_a_seek),
+    "a commit confirms nothing": ("was received", Trail, "confirm", lambda *_: None),
     "markers count as records": (
         "no readable record",
         MissFinder,

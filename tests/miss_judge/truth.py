@@ -157,7 +157,7 @@ class GroupTruth:
         accounts = set().union(*(member.received for member in (*self.members, *self._closed)))
         received = self.received
         for record in self._written:
-            is_current = record.fate in ("", "compaction", *DELETIONS)
+            is_current = record.fate in ("", "compaction", *DELETIONS) and self.plan.commit != "never"
             if is_current and record.value in accounts and record.offset < committed.get(record.partition, 0):
                 self.consumed.add(record)
             if record in self.consumed or not (record.fate or self._may_have_passed(record)):

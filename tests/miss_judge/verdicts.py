@@ -72,7 +72,9 @@ class Verdict:
         """Return the certain and the uncertain ranges."""
         cluster, name = schedule.cluster, group.plan.name
         ids = "default" if schedule.plan.has_default_ids else "own"
-        readers = "one group" if len(schedule.groups) == 1 else "several groups or readers"
+        readers = "one group" if len(schedule.groups) == 1 else "several groups"
+        if not all(each.plan.name for each in schedule.groups):
+            readers = "a reader without a group"
         self.answers[f"answers with {ids} ids, {readers}"] += 1
         try:
             return cluster.missed_records(name), []
@@ -114,16 +116,6 @@ def _blind_spot(schedule, group, record):
         return "a seek within prefetched records"
     if group.is_miss_of_a_stranger(record):
         return "a consumer with assign() has not committed yet"
-    predecessors = (other for other in schedule.deleted_groups if other.plan == group.plan)
-    if group.plan.ids != "member" and any(record.value in other.received for other in predecessors):
-        return "a consumer with the same client id got it"
-    # The Java client's default id contains the name of the group.
-    shares_id = schedule.plan.has_default_ids and not schedule.plan.library.startswith("java")
-    others = [other for other in (*schedule.groups, *schedule.deleted_groups) if other is not group and other.has_begun]
-    if shares_id and any(record.value in other.received for other in others):
-        return "a consumer with the same client id got it"
-    if shares_id and others:
-        return "a consumer with the same client id reads the topic"
     return None
 
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.client_telemetry import ClientTelemetry
-from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
@@ -135,7 +135,8 @@ class BrokerStub:
         self.large_answers: dict[object, tuple[MetadataImage, Any]] = {}
         self.telemetry = ClientTelemetry(node_id, 1_048_576, Seeds("stub").new_generator("t"))
         self.clock = ManualClock()
-        self.clients = ConnectedClients(self.clock)
+        self.clients = ClientHistory()
+        self.client_software = {}
         self.seeds = Seeds("stub")
         self.controller = Controller(self.config, Seeds("stub"))
         self.controller_id: int | None = node_id if controller_id is None else controller_id

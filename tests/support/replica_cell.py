@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, cast
 
 from minikafka.broker.apis.registry import REGISTERED
-from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.broker.fetch.fetch_targets import read_fetch_partition
@@ -64,7 +64,8 @@ class Member:
         self.clock = loop.clock
         self.image = MetadataImage.empty(self.config)
         self.applied = 0
-        self.clients = ConnectedClients(loop.clock)
+        self.clients = ClientHistory()
+        self.client_software = {}
         self.idle_partitions: dict[int, Any] = {}
         self.requests: list[Any] = []
         self.wishes: list[Partition] = []

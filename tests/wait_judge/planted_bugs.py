@@ -9,7 +9,7 @@ from functools import cached_property
 from textwrap import dedent
 from typing import Any
 
-from minikafka.broker.reads.group_progress import GroupProgress
+from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.missed.miss_finder import MissFinder
 from minikafka.cluster.missed.partition_gaps import PartitionGaps
 from minikafka.cluster.waits import group_work, observed_cluster
@@ -23,7 +23,7 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
     "old-fetch-counts": (KnownClients, "_current_fetches", "fetch.at_ms >= called_ms", "fetch.at_ms >= 0"),
     "one-partition-is-enough": (KnownClients, "members_have_positions", "return all(", "return any("),
     "high-watermark-is-the-end": (group_work, "_has_record_outside_view", "log.log_end_offset if", "view.end if"),
-    "assign-is-ignored": (GroupWorkReader, "_assigned", "return claims", "return {}"),
+    "assign-is-ignored": (GroupWorkReader, "_assigned", "if self._group.protocol_type:", "if True:"),
     "start-is-one-too-high": (
         GroupWorkReader,
         "work",
@@ -39,18 +39,18 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
         "None",
     ),
     "nothing-need-be-consumed": (MissFinder, "_is_excused", "self._has_consumed", "True"),
-    "committed-skip-counts": (PartitionGaps, "gaps", "certain = ((below - again) | by_all)", "certain = by_all"),
+    "committed-skip-counts": (PartitionGaps, "gaps", "(below - again) | skipped", "skipped"),
     "first-start-is-not-excused": (MissFinder, "_is_excused", "self._has_consumed", "False"),
-    "one-fetch-too-many": (KnownClients, "members_have_positions", "len(fetches) >=", "len(fetches) >"),
+    "own-fetch-does-not-count": (KnownClients, "_may_prove", "if name not in connection.owners:", "if True:"),
     "skip-is-silent": (Consumption, "__call__", "if self._allow_missed else", "if True else"),
-    "start-overrules-a-reset": (GroupProgress, "on_reset", "self._replace_trails(None, move.at_ms)", "pass"),
-    "own-reader-adds-its-topic": (GroupWorkReader, "_has_committed", "user.first_commit_ms is not None", "True"),
-    "working-member-is-not-reading": (KnownClients, "_working_until_ms", "return working", "return {}"),
+    "start-overrules-a-reset": (Trail, "reset", "move.offset), now_ms", "move.offset), self.reset_ms"),
+    "own-reader-adds-its-topic": (GroupWorkReader, "_has_committed", "consumer.first_commit_ms is not None", "True"),
+    "working-member-is-not-reading": (KnownClients, "_ends_of_work_ms", "return ends", "return {}"),
     "share-group-has-no-topics": (KnownClients, "subscriptions", "read_subscriptions(self._groups, group)", "{}"),
     "former-members-are-forgotten": (
         KnownClients,
         "members_at_work",
-        "self.history.unreplaced_members(group.name, alive)",
+        "known.unreplaced_members(alive)",
         "{key: member for key, member in self.history.members_of(group.name).items() if key in alive}",
     ),
 }

@@ -63,6 +63,7 @@ def wrap_local_cluster(cluster: AsyncCluster, plan: ClusterPlan, machines: objec
         result = fault.apply(machines if machines and fault.effect().adds_broker else cluster)
         return await result if inspect.isawaitable(result) else result
 
+    brokers_of(cluster).clients.staggers_starts = False  # an experiment measures time
     login = cluster.client_settings("java") if plan.security else None
     registry = cluster.schema_registry_url if plan.schema_registry else ""
     return BenchCluster(cluster.bootstrap_servers, apply_fault, login, registry, brokers=brokers_of(cluster))

@@ -59,6 +59,7 @@ class Dispatcher:
     def __init__(self, broker: Broker, traffic: ClientTraffic | None = None, links: LinkTable | None = None) -> None:
         self._broker = broker
         self._traffic = traffic or ClientTraffic()
+        self._clients = broker.clients
         self._injector: FaultInjector | None = None
         self._links = links
         self._races = broker.services.races
@@ -317,6 +318,7 @@ class Dispatcher:
                 later.set_exception(error)
                 return
             journal.add_in_process_request(broker, header, request, response, faults)
+            self._clients.on_exchange(0, request, journal.exchanges[-1], header)
             later.set_result(response)
 
         answer.on_done(record_in_journal)
@@ -557,9 +559,12 @@ class Dispatcher:
         if client_frame is not None:
             if connection.client_has_left and header.api_key in (ApiKey.FETCH, ApiKey.SHARE_FETCH):
                 buffers, response = (), None  # a fetch can outlast its consumer, which then gets none of the records
-            self._traffic.journal.add_socket_request(
+            journal = self._traffic.journal
+            journal.add_socket_request(
                 self._broker.node_id, header, client_frame, request, buffers, response, faults, connection.record_id
             )
+            if connection.record_id and journal.exchanges:
+                self._clients.on_exchange(connection.record_id, request, journal.exchanges[-1], header)
 
     def _reject_unsupported_version(self, header: RequestHeader, frame: memoryview, slot: ResponseSlot) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""

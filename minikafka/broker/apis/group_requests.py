@@ -13,13 +13,16 @@ from minikafka.broker.apis.permissions import (
     unauthorized_topics,
 )
 from minikafka.broker.apis.registry import error_fields
+from minikafka.broker.clients.connections import MemberKey
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.assignable_topics import Partitions
+from minikafka.core.groups.embedded_protocol import read_assignment
 from minikafka.core.groups.group_commands import ConsumerHeartbeatAnswer, ShareHeartbeatAnswer
 from minikafka.core.groups.group_coordinator import GroupCoordinator
+from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
 from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 from minikafka.core.metadata.image import MetadataImage
@@ -75,40 +78,38 @@ def require_rebalance_protocol(context: RequestContext, name: str) -> None:
 def track_member_connection(context: RequestContext, group_id: str, member_id: str) -> None:
     """Record the connection of a member, for `clock.advance`, waits and reports."""
     context.broker.groups.connected.record_connection(group_id, member_id, context.connection_id)
-    add_member_to_history(context, group_id, member_id)
+    context.broker.clients.on_member(context.connection_record_id, context.client_id, (group_id, member_id))
 
 
-def add_member_to_history(context: RequestContext, group_id: str, member_id: str, topics: tuple[str, ...] = ()) -> None:
-    """Record a member's request for waits and reports, with the subscription if it was accepted."""
-    for watcher in tuple(context.broker.clients.watchers):
-        watcher.on_member_request(context.connection_record_id, group_id, member_id)
-    if member_id:
-        history = context.broker.groups.history
-        now_ms = context.broker.clock.unadvanced_monotonic_ms()
-        history.record_request((group_id, member_id), context.client_id or "", context.connection_record_id, now_ms)
-        history.record_subscription((group_id, member_id), topics)
-        reads = context.broker.replicas.reads
-        reads.on_member(group_id, member_id, context.client_id or "", context.connection_record_id, now_ms)
-        reads.on_subscribed(group_id, context.client_id or "", topics)
+def report_share_or_streams_heartbeat(context: RequestContext, key: MemberKey, epoch: int) -> None:
+    """Tell the history of clients that a member has joined, stayed or left."""
+    clients = context.broker.clients
+    clients.on_accepted(context.connection_record_id, key, (), is_join=epoch == 0)
+    if epoch < 0:
+        clients.on_left(context.connection_record_id, context.client_id, key, "")
 
 
-def add_offset_user_to_history(
-    context: RequestContext,
-    group_id: str,
-    asked: Iterable[TopicPartition] = (),
-    *,
-    commits: bool = False,
-) -> None:
-    """Record for the waits that a connection asks for a group's offsets in some partitions, or commits offsets."""
-    if context.connection_record_id:
-        now_ms = context.broker.clock.unadvanced_monotonic_ms()
-        user = context.broker.groups.history.record_offset_request(
-            group_id, context.client_id or "", context.connection_record_id, now_ms
-        )
-        for partition in asked:
-            user.asked_ms.setdefault(partition, now_ms)
-        if commits and user.first_commit_ms is None:
-            user.first_commit_ms = now_ms
+def report_unknown_assignment(context: RequestContext, key: MemberKey, coordinator: GroupCoordinator) -> None:
+    """Give the history of clients the partitions of a member that has reconnected, or is older than the cluster."""
+    clients, image = context.broker.clients, context.broker.image
+    if not clients.lacks_assignment(key):
+        return
+    classic, modern = coordinator.classic_group(key[0]), coordinator.consumer_group(key[0])
+    if modern is not None and key[1] in modern.members:
+        clients.on_assigned(key, partitions_by_name(modern.members[key[1]].assigned, image), image, is_new=False)
+    elif classic is not None and classic.state is GroupState.STABLE and key[1] in classic.members:
+        clients.on_assigned(key, embedded_partitions(classic.members[key[1]].assignment), image, is_new=False)
+
+
+def embedded_partitions(assignment: bytes) -> Iterable[tuple[str, Iterable[int]]]:
+    """Return the partitions in an assignment of the classic protocol; none if it is not a consumer's."""
+    parsed = read_assignment(assignment)
+    return () if parsed is None else parsed.partitions
+
+
+def partitions_by_name(partitions: Partitions, image: MetadataImage) -> Iterable[tuple[str, Iterable[int]]]:
+    """Return partitions with the names of their topics, without deleted topics."""
+    return [(image.topic_names[key], numbers) for key, numbers in partitions.items() if key in image.topic_names]
 
 
 def format_client_host(context: RequestContext) -> str:

@@ -29,11 +29,13 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from functools import partial
 
+from minikafka.broker.apis.consumer_fetches import record_delivery, record_fetch, record_refusals
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.registry import api_handler
+from minikafka.broker.clients.connections import ClientConnection
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED, FetchOperation
 from minikafka.broker.fetch.fetch_sessions import FetchSession, TargetKey
@@ -41,11 +43,9 @@ from minikafka.broker.fetch.fetch_targets import FetchTarget, find_partition, re
 from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition
-from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, TopicPartition
-from minikafka.core.records.batch import Batch
 from minikafka.core.wire.fetch import (
     FINAL_EPOCH,
     INITIAL_EPOCH,
@@ -64,15 +64,6 @@ FETCH_WITH_BATCHES = 4
 
 
 READ_UNCOMMITTED = 0
-
-# After these errors, the next record does not reach the consumer at the offset that it asked for.
-_REFUSED_POSITION = (
-    ErrorCode.OFFSET_OUT_OF_RANGE,
-    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-    ErrorCode.UNKNOWN_TOPIC_ID,
-    ErrorCode.INCONSISTENT_TOPIC_ID,
-)
 
 
 def _error_response(request: FetchRequest, error: KafkaError, version: int) -> FetchResponse:
@@ -120,10 +111,11 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
         session = None
     if not READ_UNCOMMITTED <= request.isolation_level <= READ_COMMITTED:
         raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
+    reader = None
     if request.replica_id >= 0:
         _record_follower_progress(request, context, targets, session)
-    elif context.connection_id:
-        _record_consumer_fetch(request, context, requested if session is None else session.targets, targets, idle)
+    elif context.connection_record_id:
+        reader = record_fetch(request, context, requested if session is None else session.targets, targets, idle)
     operation = FetchOperation(
         request,
         targets,
@@ -131,8 +123,8 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
         broker.replicas,
         max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
         full=full,
-        on_refusal=partial(_on_refusal, context),
-        on_delivery=partial(_record_delivery, context),
+        on_refusal=partial(_on_refusal, context, reader, targets),
+        on_delivery=partial(record_delivery, broker.replicas, reader),
         idle=idle,
     )
     nothing_left = nothing_left or (session is None and not requested)
@@ -142,18 +134,29 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
         operation.done = True
         operation.expire()
     else:
-        conditions: list[Condition] = []
-        if session is None:
-            conditions = _wake_conditions(request, context, targets)
-            if idle is not None:
-                conditions.append(idle.changed)
-        else:
-            session.parked = operation
-        deadline_ms = context.received_ms + request.max_wait_ms
-        broker.purgatory.watch(operation, conditions, deadline_ms)
-        broker.clients.record_waiting_fetch(context.connection_id, operation.answer)
+        _wait_for_records(operation, request, context, targets, session, idle)
+        if reader is not None:
+            reader.waiting_fetch = operation.answer
         return operation.answer
     return operation.answer.result()
+
+
+def _wait_for_records(
+    operation: FetchOperation,
+    request: FetchRequest,
+    context: RequestContext,
+    targets: dict[TargetKey, FetchTarget],
+    session: FetchSession | None,
+    idle: IdlePartitionCache | None,
+) -> None:
+    conditions: list[Condition] = []
+    if session is None:
+        conditions = _wake_conditions(request, context, targets)
+        if idle is not None:
+            conditions.append(idle.changed)
+    else:
+        session.parked = operation
+    context.broker.purgatory.watch(operation, conditions, context.received_ms + request.max_wait_ms)
 
 
 def _find_or_create_session(request: FetchRequest, context: RequestContext) -> tuple[FetchSession | None, bool]:
@@ -266,56 +269,6 @@ def _mark_unauthorized_partitions(
     return all(target.refused for target in targets.values())
 
 
-def _record_consumer_fetch(
-    request: FetchRequest,
-    context: RequestContext,
-    partitions: Mapping[TargetKey, object],
-    targets: Mapping[TargetKey, FetchTarget],
-    idle: IdlePartitionCache | None,
-) -> None:
-    """Record for the waits which partitions a consumer reads, and from which offsets."""
-    replicas = context.broker.replicas
-    reader = context.broker.clients.record_fetch_time(
-        context.connection_id, context.connection_record_id, context.client_id, partitions
-    )
-    reader.is_read_committed = request.isolation_level == READ_COMMITTED
-    readings = reader.readings
-    for key, target in targets.items():
-        reading = readings.get(key)
-        is_new_run = reading is None or reading.end != target.fetch_offset
-        if is_new_run and (replica := _readable_replica(replicas, target)) is not None:
-            replicas.reads.on_fetch(reader, key, target.fetch_offset, replica, replicas.node_id)
-    for each in () if idle is None else idle.entered:
-        key, offset = (each.topic, each.request.index), each.request.fetch_offset
-        reading = readings.get(key)
-        if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
-            replicas.reads.on_fetch(reader, key, offset, each.partition, replicas.node_id)
-
-
-def _readable_replica(replicas: ReplicaManager, target: FetchTarget) -> Partition | None:
-    """Return the replica that a target names. `target.partition` is None if a follower serves it (KIP-392)."""
-    replica = None if target.topic is None or target.refused else replicas.partition((target.topic, target.index))
-    return replica if replica is not None and target.topic_id in (None, replica.topic_id) else None
-
-
-def _record_delivery(context: RequestContext, key: TargetKey, target: FetchTarget, batches: Sequence[Batch]) -> None:
-    """Record which records a consumer is sent. Unbroken reading only moves the end of its run."""
-    replicas = context.broker.replicas
-    reader = context.broker.clients.record_delivery(context.connection_id, key, batches)
-    replica = target.partition or _readable_replica(replicas, target)
-    if reader is None or replica is None:
-        return
-    reading = reader.readings.get(key)
-    if reading is None or reading.end != target.fetch_offset or reading.topic_id is not replica.topic_id:
-        reading = replicas.reads.on_fetch(reader, key, target.fetch_offset, replica, replicas.node_id)
-        if reading is None:
-            return
-    if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:
-        reading.end = batches[-1].last_offset + 1
-    else:
-        replicas.reads.on_sent(reading, target.index, batches)
-
-
 def _record_follower_progress(
     request: FetchRequest, context: RequestContext, targets: dict[TargetKey, FetchTarget], session: FetchSession | None
 ) -> None:
@@ -363,24 +316,15 @@ def _wake_conditions(
     return conditions
 
 
-def _on_refusal(context: RequestContext, response: FetchResponse) -> None:
+def _on_refusal(
+    context: RequestContext,
+    reader: ClientConnection | None,
+    targets: Mapping[TargetKey, FetchTarget],
+    response: FetchResponse,
+) -> None:
     _add_leader_hints(context, response)
-    names = context.broker.image.topic_names
-    # A fetch is recorded under the topic's name or its id.
-    refused = (
-        (label, partition.index)
-        for topic in response.topics
-        for partition in topic.partitions
-        if partition.error_code in _REFUSED_POSITION
-        for label in (topic.name, topic.topic_id, topic.topic_id and names.get(topic.topic_id))
-    )
-    context.broker.clients.record_refused_position(context.connection_id, refused)
-    replicas = context.broker.replicas
-    for topic in response.topics if context.connection_record_id and not context.from_broker else ():
-        for partition in topic.partitions:
-            is_out_of_range = partition.error_code == ErrorCode.OFFSET_OUT_OF_RANGE
-            if is_out_of_range and (replica := replicas.partition((topic.name or "", partition.index))):
-                replicas.reads.on_out_of_range(context.client_id or "", replica)
+    if reader is not None:
+        record_refusals(context, reader, targets, response)
 
 
 def _add_leader_hints(context: RequestContext, response: FetchResponse) -> None:

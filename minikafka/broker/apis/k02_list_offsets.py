@@ -35,6 +35,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api_handler
+from minikafka.broker.clients.connections import LogEdge, Lookup
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
 from minikafka.broker.partition import Partition
@@ -146,14 +147,12 @@ def _look_up_offset(
     if query.timestamp == _LATEST:
         if unsure:
             raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
-        replicas, connection = context.broker.replicas, context.connection_record_id
-        if connection and not context.from_broker:
-            now_ms = context.broker.clock.unadvanced_monotonic_ms()
-            replicas.reads.on_end_found(context.client_id or "", connection, partition, end_offset, now_ms)
-        epoch = replicas.leader_epoch(partition)
+        _record_lookup(context, partition, "latest", end_offset)
+        epoch = context.broker.replicas.leader_epoch(partition)
         return TimestampOffset(NO_TIMESTAMP, end_offset, epoch)
     if query.timestamp in (_EARLIEST, _EARLIEST_LOCAL):
         start = log.log_start_offset
+        _record_lookup(context, partition, "earliest", start)
         return TimestampOffset(NO_TIMESTAMP, start, log.epochs.epoch_of(start))
     timestamp_offset = _find_by_timestamp(log, query.timestamp)
     if timestamp_offset is not None and timestamp_offset.offset < end_offset:
@@ -161,6 +160,14 @@ def _look_up_offset(
     if unsure:
         raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
     return _NOT_FOUND
+
+
+def _record_lookup(context: RequestContext, partition: Partition, edge: LogEdge, offset: Offset) -> None:
+    if context.connection_record_id:
+        clients = context.broker.clients
+        if (connection := clients.connection(context.connection_record_id, context.client_id)) is not None:
+            lookup = Lookup(offset, context.broker.clock.unadvanced_monotonic_ms())
+            clients.fetches.on_lookup(connection, partition, edge, lookup)
 
 
 def _find_replica(

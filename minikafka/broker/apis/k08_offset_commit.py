@@ -24,7 +24,6 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import add_offset_user_to_history
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
@@ -49,7 +48,6 @@ def handle_offset_commit(request: OffsetCommitRequest, context: RequestContext) 
     offsets = OffsetsInRequest(request, context)
     if not offsets.to_commit:
         return offsets.response_with_known_errors()
-    add_offset_user_to_history(context, request.group_id, commits=True)
     generation_id = field_or_default(request, "generation_id_or_member_epoch", _NO_GENERATION)
     command = offsets.build_command(generation_id, supports_member_epochs=context.api_version >= _EPOCHS_FROM)
     try:

@@ -6,6 +6,7 @@ Behaviour
     A group or partition without an offset is not an error in any version: the response has offset
     -1, epoch -1 and no metadata. An offset is valid only for the topic with the id that it was
     committed for.
+    A member may have to wait for a member of another group with its client id; see `namesakes`.
 
 Versions
     1   partitions by name
@@ -20,10 +21,10 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.broker.apis.group_requests import add_offset_user_to_history
+from minikafka.broker.apis.namesakes import wait_for_namesakes
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -98,6 +99,12 @@ async def _fetch_group_offsets(
 ) -> tuple[ErrorCode, list[Shape]]:
     """Return a group's error and its topics, which are empty after an error."""
     unstable: dict[TopicPartition, None] = {}
+    broker = context.broker
+    connection = (
+        broker.clients.connection(context.connection_record_id, context.client_id)
+        if context.connection_record_id
+        else None
+    )
 
     def read_offsets(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
         groups.check_offset_fetch(group_id, *member)
@@ -108,6 +115,11 @@ async def _fetch_group_offsets(
     try:
         context.require_permission(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.runner_for(group_id)
+        if connection is not None and topics is not None:
+            await wait_for_namesakes(
+                context, connection, group_id, _partitions_in(topics, context), coordinator.coordinator
+            )
+            coordinator = context.broker.groups.runner_for(group_id)  # it may have moved meanwhile
         if require_stable:
             offsets = await wait_for(coordinator.read_after_pending_writes(read_offsets))
         else:
@@ -119,20 +131,27 @@ async def _fetch_group_offsets(
     if topics is None:
         return ErrorCode.NONE, group_offsets.all_topic_results()
     results = group_offsets.requested_topic_results(topics)
-    add_offset_user_to_history(context, group_id, group_offsets.requested)
-    if context.connection_record_id:
-        broker, client_id = context.broker, context.client_id or ""
-        now_ms = broker.clock.unadvanced_monotonic_ms()
-        given = group_offsets.given
-        broker.replicas.reads.on_asked(group_id, client_id, context.connection_record_id, given, broker.image, now_ms)
+    if connection is not None:
+        arrived_ms = context.received_ms - broker.clock.advanced_by_ms
+        broker.clients.on_asked(connection, group_id, group_offsets.given, broker.image, arrived_ms)
     return ErrorCode.NONE, results
+
+
+def _partitions_in(topics: Iterable[_RequestedTopic], context: RequestContext) -> Iterator[TopicPartition]:
+    names = context.broker.image.topic_names
+    for topic in topics:
+        if (
+            name := names.get(field_or_default(topic, "topic_id", ZERO_ID))
+            if context.api_version >= _IDS_FROM
+            else topic.name
+        ):
+            yield from (TopicPartition(name, index) for index in topic.partition_indexes)
 
 
 class _GroupOffsets:
     """The offsets of a group, and the partitions for which an open transaction has one.
 
     Attributes:
-        requested: the partitions that `requested_topic_results` has returned without an error.
         given: the offsets that the client gets; None if the group has none.
     """
 
@@ -142,7 +161,6 @@ class _GroupOffsets:
         unstable: Container[TopicPartition],
         context: RequestContext,
     ) -> None:
-        self.requested: list[TopicPartition] = []
         self.given: dict[TopicPartition, Offset | None] = {}
         self._offsets = offsets
         self._unstable = unstable
@@ -177,7 +195,6 @@ class _GroupOffsets:
             name = self._image.topic_names.get(topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
                 shapes.append(self._topic_result(name, topic_id if by_id else ZERO_ID, partition_indexes))
-                self.requested += [TopicPartition(name, index) for index in partition_indexes]
                 continue
             code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             if name is None:

@@ -22,7 +22,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
-    add_member_to_history,
     check_group_id,
     describable_topic_filter,
     format_client_host,
@@ -101,10 +100,11 @@ def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Def
 
     def on_joined(joined: JoinAnswer) -> Shape:
         track_member_connection(context, request.group_id, joined.member_id)
-        if joined.error is ErrorCode.NONE and command.protocol_type == CONSUMER_PROTOCOL_TYPE:
-            topics = subscribed_topics(command.protocols[0].metadata) or ()
-            add_member_to_history(context, request.group_id, joined.member_id, tuple(topics))
-            context.broker.replicas.reads.on_rebalance(request.group_id, context.broker.clock.unadvanced_monotonic_ms())
+        if joined.error is ErrorCode.NONE:
+            is_consumer = command.protocol_type == CONSUMER_PROTOCOL_TYPE
+            topics = subscribed_topics(command.protocols[0].metadata) if is_consumer else None
+            key = request.group_id, joined.member_id
+            context.broker.clients.on_accepted(context.connection_record_id, key, topics or (), is_join=True)
         return _build_response(joined, version)
 
     return map_deferred(answer, on_joined)

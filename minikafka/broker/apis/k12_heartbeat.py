@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import check_group_id, track_member_connection
+from minikafka.broker.apis.group_requests import check_group_id, report_unknown_assignment, track_member_connection
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -24,6 +24,8 @@ from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
+    from minikafka.core.base.decisions import Decision, Moment
+    from minikafka.core.groups.group_coordinator import GroupCoordinator
     from minikafka.core.wire.request_types import HeartbeatRequest
 
 
@@ -41,7 +43,10 @@ def handle_heartbeat(request: HeartbeatRequest, context: RequestContext) -> Defe
     command = Heartbeat(
         request.group_id, request.generation_id, request.member_id, field_or_default(request, "group_instance_id", None)
     )
-    answer = context.broker.groups.run_write_operation(
-        request.group_id, lambda coordinator, now: coordinator.heartbeat(command, now)
-    )
+
+    def heartbeat(coordinator: GroupCoordinator, now: Moment) -> Decision[ErrorCode]:
+        report_unknown_assignment(context, (request.group_id, request.member_id), coordinator)
+        return coordinator.heartbeat(command, now)
+
+    answer = context.broker.groups.run_write_operation(request.group_id, heartbeat)
     return map_deferred(answer, lambda code: {"error_code": code})

@@ -43,6 +43,12 @@ def handle_leave_group(request: LeaveGroupRequest, context: RequestContext) -> D
     command = LeaveGroup(request.group_id, members, reason[:REASON_CHARACTERS_MAX] if reason else None)
 
     def build_response(errors: tuple[ErrorCode, ...]) -> Shape:
+        for member, error in zip(members, errors, strict=True):
+            if error is ErrorCode.NONE:
+                key = request.group_id, member.member_id
+                context.broker.clients.on_left(
+                    context.connection_record_id, context.client_id, key, command.reason or ""
+                )
         if not many:
             return {"error_code": errors[0]}
         return {

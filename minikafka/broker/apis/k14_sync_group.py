@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import check_group_id, respond_if_write_fails
+from minikafka.broker.apis.group_requests import check_group_id, embedded_partitions, respond_if_write_fails
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -64,4 +64,11 @@ def handle_sync_group(request: SyncGroupRequest, context: RequestContext) -> Def
         request.group_id, lambda coordinator, now: coordinator.sync_group(command, answer, now)
     )
     respond_if_write_fails(written, answer, SyncAnswer)
-    return map_deferred(answer, _build_response)
+
+    def on_synced(synced: SyncAnswer) -> Shape:
+        if synced.error is ErrorCode.NONE:
+            broker, key = context.broker, (request.group_id, request.member_id)
+            broker.clients.on_assigned(key, embedded_partitions(synced.assignment), broker.image, is_new=True)
+        return _build_response(synced)
+
+    return map_deferred(answer, on_synced)

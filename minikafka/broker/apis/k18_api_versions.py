@@ -53,7 +53,7 @@ def handle_api_versions(request: ApiVersionsRequest, context: RequestContext) ->
     _check_intended_broker(request, context)
     if context.api_version >= 3 and context.connection_id:
         # Client metrics subscriptions can match it (KIP-714).
-        context.broker.clients.software[context.connection_id] = (
+        context.broker.client_software[context.connection_id] = (
             request.client_software_name,
             request.client_software_version,
         )

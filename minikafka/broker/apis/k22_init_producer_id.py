@@ -68,9 +68,7 @@ async def handle_init_producer_id(request: InitProducerIdRequest, context: Reque
         request.transactional_id, to_ms(request.transaction_timeout), None if known_id == NO_PRODUCER_ID else expected
     )
     check_init_request(command, context.broker.config.transaction_max_timeout_ms)
-    context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
-    for watcher in tuple(context.broker.clients.watchers):
-        watcher.on_producer_init(context.connection_record_id, command.transactional_id)
+    context.broker.clients.on_transaction_request(context.connection_record_id, command.transactional_id, is_init=True)
     answer = await context.broker.transactions.write_with_producer_id(
         command.transactional_id, lambda machine, new_id, now: machine.init_producer_id(command, new_id, now)
     )

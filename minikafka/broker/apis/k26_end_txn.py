@@ -47,7 +47,7 @@ async def handle_end_txn(request: EndTxnRequest, context: RequestContext) -> Sha
         request.committed,
         V2 if context.api_version >= _V2_FROM else 0,
     )
-    context.broker.clients.transactional_ids[context.connection_id] = command.transactional_id
+    context.broker.clients.on_transaction_request(context.connection_record_id, command.transactional_id, is_init=False)
     identity = await context.broker.transactions.write_with_producer_id(
         command.transactional_id, lambda machine, new_id, now: machine.end_transaction(command, new_id, now)
     )

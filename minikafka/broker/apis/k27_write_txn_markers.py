@@ -138,7 +138,7 @@ def _write_marker(
     tenure = leader.tenure
     if groups is not None:
         groups.replay_appended_records((TransactionEnded(producer[0], marker.committed),), end_offset)
-        broker.replicas.reads.on_transaction_ended(producer[0], is_committed=marker.committed)
+        broker.replicas.clients.ledger.on_transaction_ended(producer[0], is_committed=marker.committed)
 
     def is_replicated_or_leadership_lost() -> bool:
         current_leader = partition.leader

@@ -19,7 +19,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.group_requests import add_offset_user_to_history, check_group_id
+from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
@@ -53,7 +53,6 @@ async def handle_txn_offset_commit(request: TxnOffsetCommitRequest, context: Req
     offsets = OffsetsInRequest(request, context)
     if not offsets.to_commit:
         return offsets.response_with_known_errors()
-    add_offset_user_to_history(context, request.group_id, commits=True)
     command = offsets.build_command(
         field_or_default(request, "generation_id", _NO_GENERATION),
         supports_member_epochs=context.api_version >= _EPOCHS_FROM,

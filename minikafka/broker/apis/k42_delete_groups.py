@@ -55,6 +55,5 @@ async def _delete_group(group_id: str, context: RequestContext) -> ErrorCode:
     except KafkaError as refusal:
         return refusal.code
     if error is ErrorCode.NONE:
-        context.broker.groups.history.forget_group(group_id)
-        context.broker.replicas.reads.forget_group(group_id)
+        context.broker.clients.ledger.delete_group(group_id)
     return error

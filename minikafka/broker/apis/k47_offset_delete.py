@@ -52,7 +52,7 @@ def handle_offset_delete(request: OffsetDeleteRequest, context: RequestContext) 
     def build_response(results: tuple[PartitionResult, ...]) -> Shape:
         codes.update({TopicPartition(topic, index): code for topic, index, code in results})
         deleted = {topic for topic, _, code in results if code is ErrorCode.NONE}
-        context.broker.groups.history.forget_topics(request.group_id, deleted)
+        context.broker.clients.on_offsets_deleted(request.group_id, deleted)
         topics = build_partition_results(request.topics, partition_result)
         return {"error_code": ErrorCode.NONE, "topics": topics}
 

@@ -21,11 +21,12 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.group_requests import (
-    add_member_to_history,
     build_heartbeat_response,
     check_can_describe_topics,
     describable_topic_filter,
     format_client_host,
+    partitions_by_name,
+    report_unknown_assignment,
     require_rebalance_protocol,
     track_member_connection,
 )
@@ -84,13 +85,23 @@ def handle_consumer_group_heartbeat(
 def _heartbeat(
     context: RequestContext, command: ConsumerHeartbeat, coordinator: GroupCoordinator, now: Moment
 ) -> Decision[ConsumerHeartbeatAnswer]:
-    """Decide on a heartbeat, and add the member's subscription to the history."""
+    """Decide on a heartbeat, and add the member's subscription and assignment to the history."""
     group = coordinator.consumer_group(command.group_id)
     member = None if group is None else group.members.get(command.member_id)
     # Only the group knows the topics that a regular expression has matched.
     topics = () if group is None or member is None else group.subscribed_topics_of(member)
     decision = coordinator.consumer_heartbeat(command, now)
-    add_member_to_history(context, command.group_id, decision.result.member_id, command.topic_names or topics)
+    clients, connection, image = context.broker.clients, context.connection_record_id, context.broker.image
+    key, assignment = (command.group_id, decision.result.member_id), decision.result.assignment
+    if not command.member_id:
+        clients.on_member(connection, context.client_id, key)
+    clients.on_accepted(connection, key, command.topic_names or topics, is_join=command.member_epoch == 0)
+    if command.member_epoch < 0:
+        clients.on_left(connection, context.client_id, key, "")
+    elif assignment is not None and (member is None or assignment != member.assigned or not command.member_epoch):
+        clients.on_assigned(key, partitions_by_name(assignment, image), image, is_new=True)
+    else:
+        report_unknown_assignment(context, key, coordinator)
     return decision
 
 

@@ -18,6 +18,7 @@ from minikafka.broker.apis.group_requests import (
     build_heartbeat_response,
     check_can_describe_topics,
     format_client_host,
+    report_share_or_streams_heartbeat,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
@@ -26,7 +27,7 @@ from minikafka.broker.apis.share_requests import MEMBER_ID_MAX, require_share_gr
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.group_commands import ShareHeartbeat
+from minikafka.core.groups.group_commands import ShareHeartbeat, ShareHeartbeatAnswer
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -54,4 +55,9 @@ def handle_share_group_heartbeat(request: ShareGroupHeartbeatRequest, context: R
         context.client_id or "",
         format_client_host(context),
     )
-    return map_deferred(context.broker.share_groups.handle_heartbeat(command), build_heartbeat_response)
+
+    def on_answered(answer: ShareHeartbeatAnswer) -> Shape:
+        report_share_or_streams_heartbeat(context, (request.group_id, request.member_id), request.member_epoch)
+        return build_heartbeat_response(answer)
+
+    return map_deferred(context.broker.share_groups.handle_heartbeat(command), on_answered)

@@ -155,6 +155,9 @@ async def _fetch(request: ShareFetchRequest, context: RequestContext, session: S
     targets = [
         target for target in requested if target.error is None or not is_unknown_partition_error(target.error.code)
     ]
+    reader = broker.clients.on_share_fetch(
+        context.connection_record_id, context.client_id, (session.key.group_id, session.key.member_id)
+    )
     fetch = ShareFetch(session.key.member_id, targets, limits, broker.replicas)
     if not targets or fetch.try_complete():
         fetch.done = True
@@ -163,15 +166,14 @@ async def _fetch(request: ShareFetchRequest, context: RequestContext, session: S
     else:
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)
-        broker.clients.record_waiting_fetch(context.connection_id, fetch.answer)
+        if reader is not None:
+            reader.waiting_fetch = fetch.answer
     fetched = await wait_for(fetch.answer)
-    if context.connection_id:  # by now the partitions have their start offsets
-        broker.clients.record_fetch_time(
-            context.connection_id, context.connection_record_id, context.client_id, session.partition_keys
-        )
+    if reader is not None:  # by now the partitions have their start offsets
+        now_ms = broker.clock.unadvanced_monotonic_ms()
+        reader.on_fetch(session.partition_keys, now_ms)
         for result in fetched:
-            key = result.target.topic_id, result.target.index
-            broker.clients.record_delivery(context.connection_id, key, result.batches)
+            reader.on_delivery((result.target.topic_id, result.target.index), result.batches, now_ms)
     return [*fetched, *unknown]
 
 

@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.group_requests import (
     check_can_describe_topics,
     format_client_host,
+    report_share_or_streams_heartbeat,
     require_rebalance_protocol,
     track_member_connection,
 )
@@ -89,6 +90,7 @@ async def handle_streams_group_heartbeat(request: StreamsGroupHeartbeatRequest, 
             request.group_id, lambda coordinator, now: coordinator.streams_heartbeat(command, now)
         )
     )
+    report_share_or_streams_heartbeat(context, (request.group_id, request.member_id), request.member_epoch)
     failures = create_internal_topics_and_describe_failures(answer, context)
     return _build_response(answer, failures, context.api_version)
 

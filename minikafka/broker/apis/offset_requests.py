@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.context import RequestContext
-from minikafka.broker.reads.read_ledger import Committer
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
@@ -114,21 +113,17 @@ class OffsetsInRequest:
 def commit_and_record(
     command: CommitOffsets, context: RequestContext, coordinator: GroupCoordinator, now: Moment
 ) -> Decision[tuple[PartitionResult, ...]]:
-    """Let a coordinator decide on a commit, and report the offsets that it accepts to the ledger of reads."""
+    """Let a coordinator decide on a commit, and report the offsets that it accepts to the history of clients."""
     decision = coordinator.commit_offsets(command, now)
-    broker, name, connection = context.broker, command.group_id, context.connection_record_id
-    reads = broker.replicas.reads
+    clients = context.broker.clients
+    connection = clients.connection(context.connection_record_id, context.client_id)
     producer_id = None if command.producer is None else command.producer[0]
     for record in decision.records:
         commit = record.offset if type(record) is PendingOffset else record
-        if type(commit) is not OffsetCommitted or commit.value is None or (offset := commit.value.offset) < 0:
-            continue
-        if producer_id is None and reads.is_steady_commit(name, commit, connection):
-            continue
-        if (topic := context.image.topics.get(commit.topic)) and commit.partition < len(topic.partitions):
-            committer = Committer(context.client_id or "", connection, command.member_id, producer_id)
-            partition = TopicPartition(commit.topic, commit.partition)
-            reads.on_commit(name, committer, partition, topic, offset, broker.clock.unadvanced_monotonic_ms())
+        if type(commit) is OffsetCommitted and not (
+            producer_id is None and clients.is_steady_commit(connection, commit)
+        ):
+            clients.on_commit(connection, command.member_id, commit, producer_id, context.image)
     return decision
 
 

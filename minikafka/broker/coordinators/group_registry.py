@@ -13,7 +13,6 @@ from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegist
 from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.broker.requests.member_history import MemberHistory
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.ids import BrokerId, Offset, TopicId
@@ -144,7 +143,6 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
     Attributes:
         connected: the members whose clients are connected to this broker.
-        history: the members that any broker of the cluster has seen.
         internal_topics: the topics that streams groups here wait for.
     """
 
@@ -159,7 +157,6 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         self._times: Mapping[str, GroupTimeouts] = {}
         self._default_times: GroupTimeouts | None = None
         self.connected = ConnectedMembers()
-        self.history = MemberHistory()
         self.internal_topics = InternalTopicRequests()
 
     def _create_runner(self, partition: Partition, leader_epoch: int) -> GroupCoordinatorRunner:
@@ -183,7 +180,6 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
             awaits_commit=services.config.release < "4.0",
             release=services.config.release,
             observer=self._observer,
-            history=self.history,
         )
 
     def read_groups(self, batches: Iterable[Batch], end_offset: Offset) -> GroupCoordinator:

@@ -15,11 +15,10 @@ from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, 
 from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.broker.requests.member_history import MemberHistory
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.ids import ZERO_ID, TopicPartition
+from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.records.group_records import (
     GroupRecord,
@@ -44,13 +43,12 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
     Args:
         release: the release of Kafka whose record format is written.
         observer: follows the work, for checks.
-        history: records how offsets change, for the waits.
 
     Attributes:
         changed_ms: by group id, the steady time of the last change of its members or assignment.
     """
 
-    __slots__ = ("_history", "_observer", "changed_ms")
+    __slots__ = ("_observer", "changed_ms")
 
     def __init__(
         self,
@@ -62,10 +60,8 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         awaits_commit: bool = False,
         release: str = NEWEST_RELEASE,
         observer: GroupObserver | None = None,
-        history: MemberHistory | None = None,
     ) -> None:
         self._observer = observer
-        self._history = history
         self.changed_ms: dict[str, int] = {}
         if observer is not None:
             coordinator.on_command = partial(observer.on_group_command_accepted, self)
@@ -121,10 +117,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
                 self.changed_ms[record.group_id] = self._clock.unadvanced_monotonic_ms()
                 if not self.coordinator.table.has_group(record.group_id):
                     del self.changed_ms[record.group_id]
-            elif self._history is not None and not isinstance(record, TransactionEnded):
-                offset = record.offset if isinstance(record, PendingOffset) else record
-                partition = TopicPartition(offset.topic, offset.partition)
-                self._history.record_commit(offset.group_id, partition, is_in_transaction=offset is not record)
+                    self._replicas.clients.ledger.on_group_removed(record.group_id)
         if self._observer is not None:
             self._observer.on_group_state_changed(self, decision, answer)
 
@@ -132,10 +125,14 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         super()._load_state_from_log()
         self._replicas.events.leaders.on_offsets_loaded(self.partition, self.coordinator.written_offsets)
         image = self._replicas.image
-        for (name, partition), value in self.coordinator.all_offsets().items():
-            topic = None if image is None else image.topics.get(partition.topic)
-            if topic is not None and value.topic_id in (ZERO_ID, topic.topic_id):
-                self._replicas.reads.on_loaded(name, partition, topic, value.offset)
+        offsets = [
+            (name, partition, value.offset)
+            for (name, partition), value in self.coordinator.all_offsets().items()
+            if image is not None and image.partition(partition) is not None
+            if value.topic_id in (ZERO_ID, image.topics[partition.topic].topic_id)
+        ]
+        if image is not None and offsets:
+            self._replicas.clients.on_loaded(offsets, image)
 
     def _decode_batch(self, batch: Batch) -> list[GroupRecord]:
         return decode_group_batch(batch)

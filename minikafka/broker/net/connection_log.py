@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from itertools import count
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, Protocol
 
 from msgspec import Struct
 
@@ -53,37 +53,46 @@ class _Opened(NamedTuple):
     opened_ms: int
 
 
+class ConnectionObserver(Protocol):
+    """Follows the same connections as a `ConnectionLog`."""
+
+    def on_opened(self, broker: int, socket: Connection) -> None:
+        """Note a connection, which has its `record_id`."""
+
+    def on_closed(self, socket: Connection, reason: str, *, with_broker: bool) -> None:
+        """Note the end of a connection."""
+
+
 class ConnectionLog:
     """All open connections, and the `CLOSED_MAX` that closed last."""
 
-    def __init__(self, wall_ms: Callable[[], int]) -> None:
+    def __init__(self, wall_ms: Callable[[], int], observer: ConnectionObserver) -> None:
+        self._observer = observer
         self._wall_ms = wall_ms
         self._ids = count(1)
         self._open: dict[Connection, _Opened] = {}
-        self._open_by_id: dict[int, Connection] = {}
         self._closed: deque[ConnectionRecord] = deque(maxlen=CLOSED_MAX)
 
     def on_opened(self, broker: int, listener: str, connection: Connection) -> None:
         """Add a connection that a broker has accepted."""
         connection.record_id = next(self._ids)
-        self._open_by_id[connection.record_id] = connection
         self._open[connection] = _Opened(connection.record_id, broker, listener, self._wall_ms())
+        self._observer.on_opened(broker, connection)
 
-    def on_closed(self, connection: Connection, reason: str = "the broker closed it") -> None:
+    def on_closed(
+        self, connection: Connection, reason: str = "the broker closed it", *, with_broker: bool = False
+    ) -> None:
         """Keep the record of a connection that has ended; an earlier reason has precedence."""
         if connection in self._open:
             self._closed.append(self._build_record(connection, reason))
-            del self._open_by_id[self._open.pop(connection).id]
-
-    def is_open(self, record_id: int) -> bool:
-        """Return True if a connection has not ended, and its client has not left."""
-        return record_id in self._open_by_id and not self._open_by_id[record_id].client_has_left
+            del self._open[connection]
+            self._observer.on_closed(connection, self._closed[-1].reason, with_broker=with_broker)
 
     def mark_all_closed(self, broker: int, reason: str) -> None:
         """Record all connections of a broker as closed, because its process exits."""
         for connection, opened in list(self._open.items()):
             if opened.broker == broker:
-                self.on_closed(connection, reason)
+                self.on_closed(connection, reason, with_broker=True)
 
     def forget_closed(self) -> None:
         """Remove the records of closed connections."""

@@ -76,7 +76,7 @@ class LogCleaner:
         self._replicas.events.record(*deletions)
 
     def _report(self, partition: Partition, end: Offset) -> None:
-        self._replicas.reads.on_deleting(partition, end, "retention")
+        self._replicas.clients.ledger.on_deleting(partition, end, "retention")
 
     def _describe_deletion(self, log: PartitionLog, start_offset: Offset) -> RetentionApplied:
         # retention.bytes never leaves less than its limit.

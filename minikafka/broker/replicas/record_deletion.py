@@ -31,7 +31,7 @@ def delete_records(
     if not 0 <= target <= log.high_watermark:
         raise KafkaError(ErrorCode.OFFSET_OUT_OF_RANGE)
     if target > log.log_start_offset:
-        replicas.reads.on_deleting(partition, target, "delete-records")
+        replicas.clients.ledger.on_deleting(partition, target, "delete-records")
         log.advance_log_start(target)
         partition.wake_waiting_requests()
     answer: Deferred[Offset] = Deferred()

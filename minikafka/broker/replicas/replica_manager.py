@@ -12,16 +12,14 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from functools import cached_property
-from typing import TYPE_CHECKING
 
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, Purgatory
 from minikafka.broker.replicas.replication_throttles import ReplicationThrottles
 from minikafka.broker.replicas.stray_logs import set_aside_stray_logs
 from minikafka.broker.replicas.truncations import Truncations
-from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -47,8 +45,6 @@ from minikafka.core.replication.follower import PartitionFollower
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.replication.selector import preferred_read_replica, validate_replica_selector_class
 
-if TYPE_CHECKING:
-    from minikafka.broker.reads.read_ledger import ReadLedger
 _CHECKED_AT_ONCE = 200
 """The number of partitions in one step of `shrink_lagging_isrs`, which takes about a millisecond."""
 
@@ -72,7 +68,7 @@ class ReplicaManager:
             chooses the leader.
         roles_changed: wakes requests that wait for metadata which this broker has not applied
             yet.
-        traffic: a cluster replaces it with the one that its brokers share.
+        clients: a cluster replaces it with the one that its brokers share.
         on_moved_away: if set, it gets the log of a replica that a reassignment is about to delete.
         has_hosted_compacted_log: True once a log of this broker has had the policy `compact`.
         is_in_controlled_shutdown: if True, a follower stops fetching when it has left the ISR.
@@ -121,13 +117,8 @@ class ReplicaManager:
         self.on_moved_away: Callable[[PartitionLog], None] | None = None
         self.has_hosted_compacted_log = False
         self.is_in_controlled_shutdown = False
-        self.traffic = ClientTraffic()
+        self.clients = ClientHistory()
         self._image: MetadataImage | None = None
-
-    @cached_property
-    def reads(self) -> ReadLedger:
-        """What consumers were sent. Many clusters have none, so it is created on first use."""
-        return self.traffic.reads
 
     # lookup
 
@@ -350,7 +341,7 @@ class ReplicaManager:
             for partition in self._partitions_of(name):
                 if partition.topic_id == topic_id:
                     self.events.leaders.on_deleted(partition)
-                    self.reads.on_topic_deleted(partition)
+                    self.clients.ledger.on_topic_deleted(partition)
                     self._delete_replica(partition)
 
     def _delete_stray_logs(self) -> None:

@@ -10,11 +10,8 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.requests.consumer_fetches import FetchHistory
-from minikafka.broker.requests.member_history import MemberHistory
 from minikafka.core.wire.codec import RequestHeader, decode_header
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.message_fields import replace_fields
@@ -22,8 +19,6 @@ from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 
 if TYPE_CHECKING:
-    from minikafka.broker.reads.read_ledger import ReadLedger
-    from minikafka.broker.requests.coordinator_watcher import CoordinatorWatcher
     from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
 
 ENTRIES_MAX = 5_000
@@ -46,15 +41,13 @@ class RequestJournal:
     Attributes:
         exchanges: the fields of `Exchange` for each request.
         older_faulted: the newest of the removed requests that a fault rule changed, if they are small.
-        is_complete: False once a request was removed, other than by a restore.
     """
 
-    __slots__ = ("_size", "exchanges", "is_complete", "older_faulted")
+    __slots__ = ("_size", "exchanges", "older_faulted")
 
     def __init__(self) -> None:
         self.exchanges: deque[tuple[Any, ...]] = deque()
         self.older_faulted: deque[tuple[Any, ...]] = deque(maxlen=FAULTED_MAX)
-        self.is_complete = True
         self._size = 0
 
     def add_socket_request(
@@ -127,49 +120,26 @@ class RequestJournal:
             self._size -= size
             if faults and size <= RECORDS_BYTES_MAX:
                 self.older_faulted.append(oldest)
-            self.is_complete = False
 
     def clear(self) -> None:
         """Remove all requests."""
-        self.is_complete = self.is_complete and not self.exchanges
         self.exchanges.clear()
         self.older_faulted.clear()
         self._size = 0
 
-    def begin_again(self) -> None:
-        """Remove all requests, because a restore has undone them."""
-        self.clear()
-        self.is_complete = True
-
 
 class ClientTraffic:
-    """The request journal, the history of group members and the fault rules, which all brokers of a cluster share.
-
-    Args:
-        is_open: returns True if a connection, by its id in `cluster.connections`, has not ended.
+    """The request journal and the fault rules, which all brokers of a cluster share.
 
     Attributes:
-        fetches: what the consumers have fetched. The journal lacks a fetch whose connection
-            has ended before the response.
         rules: None until the first rule is added, so that most clusters never import them.
         rules_added: the number of rules so far, including those that were removed.
     """
 
-    def __init__(self, is_open: Callable[[int], bool] = lambda connection: True) -> None:
-        self._is_open = is_open
+    def __init__(self) -> None:
         self.journal = RequestJournal()
-        self.members = MemberHistory()
-        self.fetches = FetchHistory()
         self.rules: FaultRules | None = None
         self.rules_added = 0
-        self.watchers: list[CoordinatorWatcher] = []
-
-    @cached_property
-    def reads(self) -> ReadLedger:
-        """What each group has consumed."""
-        from minikafka.broker.reads.read_ledger import ReadLedger  # a cluster does not need it to start
-
-        return ReadLedger(self._is_open)
 
     def record_refusal(self, broker: int, client_id: str | None, reason: str, frame: memoryview | None) -> None:
         """Record that a broker closes a connection because of a frame, or for another mistake."""

@@ -35,6 +35,8 @@ def show_missed_records(command: str, api: ApiClient, group: str, topic: str | N
         _show_ranges(f"Group {name} may have missed", uncertain)
     elif missed or uncertain:
         show_verdict("\n".join([*map(_format_range, missed), *(f"uncertain: {_format_range(r)}" for r in uncertain)]))
+    if answer["uncertainty"] and not answer["uncertain"]:  # the cluster has dropped the group's history
+        raise CommandFailed(command, escape_control_characters(answer["uncertainty"]))
     if uncertain:
         show_note(escape_control_characters(f"This is uncertain: {answer['uncertainty']}"))
     if offline:

@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 from minikafka import faults
 from minikafka.broker.leader_watch import LeaderWatch
+from minikafka.broker.ledgers import Restoration
 from minikafka.cluster.losses.replay_facts import ReplayFacts
 from minikafka.cluster.views.quorum_health import QuorumHealth, describe_lost_majority
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.mappings import with_keys_from
 from minikafka.core.metadata.leadership import all_partitions
 from minikafka.core.metadata.names import is_internal_topic
 
@@ -286,8 +288,9 @@ class ClusterLosses(LeaderWatch):
         current = (losses for losses in self._partitions.values() if image and losses.topic_id in image.topic_names)
         return {losses.partition: saved for losses in current if (saved := losses.save()) is not None}
 
-    def restore(self, saved: SavedLosses, partitions: Collection[TopicPartition] | None = None) -> None:
+    def restore(self, saved: SavedLosses, restoration: Restoration) -> None:
         """Go back to saved losses, because the logs of some or all partitions are being replaced."""
+        partitions = restoration.partitions
         for key, losses in list(self._partitions.items()):
             if partitions is None or losses.partition in partitions:
                 self._forget(key)
@@ -299,6 +302,14 @@ class ClusterLosses(LeaderWatch):
         for partition, state in saved.items():
             if partitions is None or partition in partitions:
                 self._losses_of(state.topic_id, partition).load(state)
+
+    def merge(self, base: SavedLosses, before: SavedLosses, after: SavedLosses, topics: Collection[str]) -> SavedLosses:
+        """Return `base` with what `after` has for the changed topics."""
+        return with_keys_from(base, after, [partition for partition in {**base, **after} if partition.topic in topics])
+
+    def close(self) -> None:
+        """Release the logs of former leaders."""
+        self.restore({}, Restoration())
 
 
 def _harm_of(fault: faults.Fault) -> Harm | None:

@@ -10,8 +10,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
+from minikafka.broker.ledgers import Restoration
 from minikafka.cluster.losses.group_offsets import GroupOffsets
 from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.base.mappings import with_keys_from
 
 if TYPE_CHECKING:
     from minikafka.cluster.losses.later_writes import LaterWrites
@@ -122,8 +124,9 @@ class ReplayFacts:
         offsets = {partition: each.continued_in(None) for partition, each in self._offsets.items()}
         return {**{partition: facts.copy() for partition, facts in self._partitions.items()}, **offsets}
 
-    def restore(self, saved: SavedFacts, partitions: Collection[TopicPartition] | None = None) -> None:
+    def restore(self, saved: SavedFacts, restoration: Restoration) -> None:
         """Go back to a snapshot, because the logs of some or all partitions are being replaced."""
+        partitions = restoration.partitions
         self.changes += 1
         for partition in [*self._offsets, *self._partitions, *saved] if partitions is None else partitions:
             self._offsets.pop(partition, None)
@@ -133,6 +136,14 @@ class ReplayFacts:
                 self._offsets[partition] = facts
             elif facts is not None:
                 self._partitions[partition] = facts.copy()
+
+    def merge(self, base: SavedFacts, before: SavedFacts, after: SavedFacts, topics: Collection[str]) -> SavedFacts:
+        """Return `base` with what `after` has for the changed topics."""
+        return with_keys_from(base, after, [partition for partition in {**base, **after} if partition.topic in topics])
+
+    def close(self) -> None:
+        """Release the logs of former leaders."""
+        self.restore({}, Restoration())
 
 
 def _is_position_in(commit: CommittedOffset, log: PartitionLog, epoch: LeaderEpoch) -> bool:

@@ -1,4 +1,4 @@
-"""Lists the records that a group has missed, from the ledger in `broker/reads/` and the present logs.
+"""Lists the records that a group has missed, from the history in `broker/clients/` and the present logs.
 
 missed_range.py        the public result, and the words for each reason
 partition_gaps.py      the gaps of one group in one partition, with their reasons

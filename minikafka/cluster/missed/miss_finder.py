@@ -8,8 +8,10 @@ from functools import cache, cached_property, partial
 from math import inf
 from typing import TypeAlias
 
-from minikafka.broker.reads.group_progress import GroupProgress
-from minikafka.broker.reads.record_sets import RANGES_MAX, Piece, readable_records
+from minikafka.broker.clients.group_ledger import GROUPS_MAX
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, ReadBudget, RecordSet, readable_records
+from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.missed_range import MissedRange
 from minikafka.cluster.missed.partition_gaps import Gap, PartitionGaps
@@ -17,6 +19,8 @@ from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 from minikafka.core.base.words import format_list, format_offsets
 
 DELIBERATE_REASONS = ("reset", "seek", "delete-records")
+REPORT_BYTES_MAX = 2 << 20
+"""A wait and a report read no more of the gaps, unless they have found no record yet."""
 _CLIENT_IDS_MAX = 3
 
 ReadableCache: TypeAlias = dict[tuple[TopicId, int, Piece], list[Piece]]
@@ -30,23 +34,27 @@ class GroupMisses:
     Attributes:
         is_known: False if there is no such group, or if it is a share group.
         uncertain: with the reason that applies if the group did miss them.
-        unexcused: the certain ranges for which `wait_consumed` fails.
         offline: the partitions without a running leader, of which only deleted records are listed.
         client_ids: those of the connections that leave the answer open.
         forgotten: the uncertain ranges that had too many gaps to keep.
+        is_dropped: True if the cluster has dropped the group's history, so that the lists are incomplete.
+        is_exact: False if the ranges may include markers, because the logs were not read to their end.
     """
 
     name: str
     is_known: bool = True
     certain: list[MissedRange] = field(default_factory=list)
     uncertain: list[MissedRange] = field(default_factory=list)
-    unexcused: list[MissedRange] = field(default_factory=list)
     offline: list[TopicPartition] = field(default_factory=list)
     client_ids: list[str] = field(default_factory=list)
     forgotten: list[MissedRange] = field(default_factory=list)
+    is_dropped: bool = False
+    is_exact: bool = True
 
     def describe_uncertainty(self) -> str | None:
-        """Return why some ranges are uncertain, and what to do; None if none is."""
+        """Return why the certain ranges may be incomplete, and what to do; None if they are not."""
+        if self.is_dropped:
+            return f"{_describe_dropped(self.name)}. Ask earlier, or delete the group to begin a new history"
         if not self.uncertain:
             return None
         first = next((each for each in self.uncertain if each not in self.forgotten), self.uncertain[0])
@@ -58,9 +66,16 @@ class GroupMisses:
             )
         ids = format_list(map(repr, self.client_ids[:_CLIENT_IDS_MAX]), "or")
         return (
-            f"cannot tell whether group {self.name!r} got {where}: of the connections with the client id {ids}, one "
-            "has skipped these records and another has not. Give the group's consumers a client.id of their own"
+            f"cannot tell whether group {self.name!r} got {where}: several connections with the client id {ids} may be "
+            "its own, and no commit has shown which. Give the group's consumers a client.id of their own"
         )
+
+
+def _describe_dropped(name: str) -> str:
+    return (
+        f"cannot tell what group {name!r} has missed: the cluster keeps the history of {GROUPS_MAX:,} groups, "
+        "and has dropped this one's"
+    )
 
 
 class MissFinder:
@@ -68,19 +83,19 @@ class MissFinder:
 
     Args:
         offsets: the partitions that count, each with its committed offset.
+        bytes_max: limits what it reads of the logs.
     """
 
     def __init__(
-        self,
-        brokers: Brokers,
-        name: str,
-        offsets: dict[TopicPartition, Offset | None],
+        self, brokers: Brokers, name: str, offsets: dict[TopicPartition, Offset | None], bytes_max: float = inf
     ) -> None:
         self._brokers = brokers
         self._name = name
         self._offsets = offsets
         self._readable: ReadableCache = {}
-        self._group = brokers.traffic.reads.groups.get(name)
+        self._budget = ReadBudget(bytes_max)
+        self._ledger = brokers.clients.ledger
+        self._group = self._ledger.groups.get(name)
         self._image = brokers.view.image()
 
     def progress_in(self, partition: TopicPartition) -> GroupProgress | None:
@@ -91,38 +106,60 @@ class MissFinder:
         return self._group.progress.get((topic.topic_id, partition.partition))
 
     def misses(self) -> GroupMisses:
-        """Return all ranges."""
-        misses = GroupMisses(self._name)
+        """Return all ranges. One is certain if all possible trails have it."""
+        misses = GroupMisses(self._name, is_dropped=self._name in self._ledger.forgotten)
         for partition in sorted(self._offsets):
             progress = self.progress_in(partition)
             if progress is None:
                 continue
-            if self._brokers.logs.of_partitions(partition.topic, [partition.partition]) == [None]:
+            (log,) = self._brokers.logs.of_partitions(partition.topic, [partition.partition])
+            if log is None:
                 misses.offline.append(partition)
-            gaps = self._gaps(progress)
-            misses.certain += self._ranges(partition, (gap for gap in gaps if gap.certainty == "certain"))
-            misses.unexcused += self._ranges(
-                partition, (gap for gap in gaps if gap.certainty == "certain" and not self._is_excused(gap))
-            )
-            if forgotten := progress.forgotten:
-                lowest = min(gaps, default=None)  # the reasons are forgotten too, and the next one is the best guess
+            trails = self._ledger.trails_of(progress)
+            answers = [[gap for gap in self._gaps(progress, each) if not gap.is_sent_again] for each in trails]
+            certain, uncertain = _split_by_agreement(answers)
+            if progress.is_crowded and log is not None:
+                certain, uncertain = [], [Gap(0, log.stable_end, 0, "seek", False, True, True, False)]
+            misses.certain += self._ranges(partition, certain)
+            if forgotten := next(filter(None, (each.forgotten for each in trails)), None):
+                lowest = min(
+                    answers[0], default=None
+                )  # the reasons are forgotten too, and the next one is the best guess
                 reason = "seek" if lowest is None else lowest.reason
                 misses.forgotten.append(MissedRange(*partition, forgotten.start, forgotten.stop, reason, True))
                 misses.uncertain.append(misses.forgotten[-1])
-            if uncertain := self._ranges(partition, (gap for gap in gaps if gap.certainty == "uncertain")):
-                misses.uncertain += uncertain
-                ids = (trail.client_id for trail in progress.trails.values())
-                misses.client_ids = sorted({*misses.client_ids, *ids})
+            if ranges := self._ranges(partition, uncertain):
+                misses.uncertain += ranges
+                misses.client_ids = sorted(
+                    {*misses.client_ids, *(each.consumer.client_id for each in trails if each.consumer)}
+                )
+        misses.is_exact = self._budget.is_exact
         return misses
 
+    def trails_for_wait(self, progress: GroupProgress) -> list[Trail]:
+        """Return the possible trails without a gap that fails a wait; all of them if each has one."""
+        trails = self._ledger.trails_of(progress)
+        passing = [each for each in trails if not self._unexcused(progress, each)] if len(trails) > 1 else []
+        return passing or trails
+
     def ranges_that_fail_a_wait(self, cache: ReadableCache) -> list[MissedRange]:
-        """Return the unexcused ranges, including those that are sent again but not committed yet."""
+        """Return the unexcused ranges, including those that are sent again but not committed yet.
+
+        Raises:
+            RuntimeError: the group's history was dropped.
+        """
+        if self._name in self._ledger.forgotten:
+            raise RuntimeError(f"{_describe_dropped(self._name)}. Pass allow_missed=True to wait only for its commits")
         self._readable, found = cache, []
         for partition in sorted(self._offsets):
-            if (progress := self.progress_in(partition)) is not None:
-                gaps = (gap for gap in self._gaps(progress) if gap.certainty != "uncertain")
-                found += self._ranges(partition, (gap for gap in gaps if not self._is_excused(gap)))
+            if (progress := self.progress_in(partition)) is not None and not progress.is_crowded:
+                found += self._unexcused(progress, self.trails_for_wait(progress)[0])
         return found
+
+    def _unexcused(self, progress: GroupProgress, trail: Trail) -> list[MissedRange]:
+        return self._ranges(
+            progress.partition, (gap for gap in self._gaps(progress, trail) if not self._is_excused(gap))
+        )
 
     def _is_excused(self, gap: Gap) -> bool:
         return gap.reason in DELIBERATE_REASONS or (gap.is_first_start and self._has_consumed)
@@ -130,16 +167,17 @@ class MissFinder:
     @cached_property
     def _has_consumed(self) -> bool:
         assert self._group is not None
-        for each in self._group.progress.values():
-            each.catch_up()
-        return any(each.confirmed or each.doubtful or each.known_from for each in self._group.progress.values())
+        trails = (trail for each in self._group.progress.values() for trail in self._ledger.trails_of(each))
+        return any(each.confirmed or each.known_from for each in trails)
 
-    def _gaps(self, progress: GroupProgress) -> list[Gap]:
-        partition = progress.reads.partition
+    def _gaps(self, progress: GroupProgress, trail: Trail) -> Iterator[Gap]:
+        partition = progress.partition
         (log,) = self._brokers.logs.of_partitions(partition.topic, [partition.partition])
         first_lost: Callable[[], float] = cache(partial(self._first_lost_offset, partition))
-        is_open = self._brokers.traffic.reads.is_open
-        return list(PartitionGaps(progress, log, self._offsets[partition], first_lost, is_open).gaps())
+        committed = self._offsets.get(partition)
+        # An offset that the ledger has not seen is older than the ledger.
+        known_from = (committed or 0) if progress.committed is None else trail.known_from
+        return PartitionGaps(trail, log, committed, known_from, first_lost).gaps()
 
     def _first_lost_offset(self, partition: TopicPartition) -> float:
         losses = self._brokers.losses.report(partition.topic).losses
@@ -166,5 +204,22 @@ class MissFinder:
         if key not in self._readable:
             (log,) = self._brokers.logs.of_partitions(partition.topic, [partition.partition])
             assert log is not None and log.log is not None
-            self._readable[key] = list(readable_records(log.log, gap.start, gap.end))
+            self._readable[key] = list(readable_records(log.log, gap.start, gap.end, self._budget))
         yield from self._readable[key]
+
+
+def _split_by_agreement(answers: list[list[Gap]]) -> tuple[list[Gap], list[Gap]]:
+    """Return the gaps that all answers have in the same way, and the other ones, each offset once."""
+    if len(answers) == 1:
+        return answers[0], []
+    certain, uncertain, seen = [], [], RecordSet()
+    for gap in (gap for answer in answers for gap in answer):
+        common = records = RecordSet([gap[:3]]) - seen
+        seen |= records
+        for answer in answers:
+            common &= RecordSet(
+                each[:3] for each in answer if (each.reason, each.was_sent) == (gap.reason, gap.was_sent)
+            )
+        certain += [gap._replace(start=start, end=end) for start, end, _ in common]
+        uncertain += [gap._replace(start=start, end=end) for start, end, _ in records - common]
+    return certain, uncertain

@@ -19,6 +19,7 @@ MissReason: TypeAlias = Literal[
     "recreated",
     "reset",
     "seek",
+    "beyond-end",
 ]
 
 _CAUSES: Mapping[MissReason, str] = {
@@ -32,6 +33,7 @@ _CAUSES: Mapping[MissReason, str] = {
     "recreated": "the topic was created again, and the group kept its position from the deleted topic",
     "reset": "the group's offset was reset past them",
     "seek": "a consumer went to a later offset, or committed one",
+    "beyond-end": "a consumer had committed an offset beyond the end of the log, before they were written",
 }
 
 
@@ -46,7 +48,8 @@ class MissedRange:
         end_offset: the offset after the last record.
         reason: `"latest"`, `"new-partition"`, `"expired"` or `"out-of-range"` if `auto.offset.reset=latest` skipped
             them; `"retention"` or `"delete-records"` if they were deleted; `"truncation"` if they reuse the offsets of
-            lost records; `"recreated"` if the position was that of a deleted topic; `"reset"` or `"seek"`.
+            lost records; `"recreated"` if the position was that of a deleted topic; `"beyond-end"` if a consumer had
+            committed their offsets before they were written; `"reset"` or `"seek"`.
         was_sent: False if the brokers never sent them to the group. If True, the application may have seen them,
             but no commit confirms that.
     """

@@ -12,11 +12,11 @@ from msgspec.structs import replace
 
 from minikafka.broker.apis.dispatch import Dispatcher
 from minikafka.broker.broker import Broker
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.fetch.fetch_sessions import ParkedFetch
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.net.client_link import ClientLink
 from minikafka.broker.net.connection import Connection, FrameHandler, ResponseSlot
-from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_server import Server
 from minikafka.broker.own_tasks import create_own_task
@@ -92,7 +92,7 @@ class Node:
         voters: the first voters of the metadata quorum.
         environment: where the broker runs.
         traffic: shared by all brokers of the cluster.
-        connections: the connection log, which is also shared.
+        clients: the history of clients, which is also shared.
 
     Attributes:
         listeners: the listeners for clients; with the real ports after `start`.
@@ -111,7 +111,7 @@ class Node:
         seeds: Seeds,
         environment: BrokerEnvironment,
         traffic: ClientTraffic | None = None,
-        connections: ConnectionLog | None = None,
+        clients: ClientHistory | None = None,
     ) -> None:
         self.node_id = node_id
         self.config = config
@@ -124,7 +124,8 @@ class Node:
         self._voters = voters
         self._seeds = seeds
         self._traffic = traffic
-        self._connections = connections
+        self._clients = clients
+        self._connections = None if clients is None else clients.log
         self._connection_numbers = count(1)
         self._secure_listeners: list[SecureListener] = []
         self.client_servers = [self._make_server(listener) for listener in environment.listeners]
@@ -340,13 +341,10 @@ class Node:
             races=environment.races,
         )
         if former is not None:
-            self._broker.clients = former.clients
+            self._broker.client_software = former.client_software
             self._broker.groups.connected = former.groups.connected
-        if self._traffic is not None:
-            self._broker.groups.history = self._traffic.members
-            self._broker.replicas.traffic = self._traffic
-            self._broker.clients.history = self._traffic.fetches
-            self._broker.clients.watchers = self._traffic.watchers
+        if self._clients is not None:
+            self._broker.replicas.clients = self._clients
         self._dispatcher = Dispatcher(self._broker, self._traffic, environment.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas

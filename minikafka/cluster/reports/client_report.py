@@ -6,12 +6,12 @@ from collections import defaultdict
 from collections.abc import Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
+from minikafka.broker.clients.claims import Claim
+from minikafka.broker.clients.connections import MemberKey, Membership, Reading
 from minikafka.broker.net.connection_log import was_closed_by_client
-from minikafka.broker.requests.member_history import MemberKey
 from minikafka.broker.requests.request_log import RecordedRequest
 from minikafka.cluster.local_requests import CLIENT_ID
-from minikafka.cluster.reports.connection_activity import ConnectionActivity, Membership, Reading
-from minikafka.cluster.reports.group_starts import GroupStart
+from minikafka.cluster.reports.connection_activity import ConnectionActivity
 from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
@@ -53,16 +53,17 @@ class ClientReport:
     def __init__(
         self,
         clients: Sequence[Client],
-        starts: Iterable[GroupStart],
+        starts: Iterable[Claim],
         members: Container[MemberKey],
         removals: Mapping[MemberKey, str],
     ) -> None:
         self._members = members
         self._removals = removals
         self._resumed = {
-            (start.partition, start.reading.position)
-            for start in starts
-            if start.reading is not None and start.reading.first_offset == start.lookup.committed
+            reading
+            for claim in starts
+            for reading in claim.takers
+            if claim.question is not None and reading.first_offset == claim.question.offset
         }
         self._transactional_topics = {
             topic
@@ -74,7 +75,7 @@ class ClientReport:
         # The cluster's own client needs no connection, and raises its errors in the test.
         own = [client[0] for client in clients if client[0].client_id == CLIENT_ID and not client[0].id]
         self._test_plays_client = any(connection.last_requests.keys() - {"Produce", "Metadata"} for connection in own)
-        self._clients = [client for client in clients if client[0] not in own or client[0].readings]
+        self._clients = [client for client in clients if client[0] not in own or "Fetch" in client[0].last_requests]
 
     def lines(self, lines_max: int) -> list[str]:
         """Return the lines: first the clients that did something, and among those the connected ones."""
@@ -129,10 +130,10 @@ class ClientReport:
 
     def _describe(self, client: Client, role: str) -> _Line:
         facts = self._facts(client)
-        if not all(connection.is_complete for connection in client):
-            facts.append("its earlier requests are not known")
+        if self._memberships(client) and not any(connection.commits for connection in client):
+            facts += [] if any(each.facts.is_share_consumer for each in client) else ["completed no OffsetCommit"]
         elif not facts:
-            facts.append("completed no OffsetCommit" if self._memberships(client) else "completed no Produce")
+            facts.append("completed no Produce")
         line = _line(client, role, "; ".join(facts), is_idle=False)
         was_removed = any(fact in _REMOVALS.values() for fact in facts)
         return line._replace(text=Cause(line.text)) if was_removed or _describe_last_errors(client) else line
@@ -146,15 +147,13 @@ class ClientReport:
         closed = [connection for connection in connections if not connection.is_open]
         if len(related) > len(closed):
             # Most clients close their bootstrap connection, which tells nothing.
-            closed = [connection for connection in closed if connection.described_topics.keys() - used]
+            closed = [connection for connection in closed if connection.facts.described_topics.keys() - used]
         for alike in filter(None, (opened, closed)):
             unused = list(
-                dict.fromkeys(topic for each in alike for topic in each.described_topics if topic not in used)
+                dict.fromkeys(topic for each in alike for topic in each.facts.described_topics if topic not in used)
             )
             if client_id is None:
                 fact = "no request could be read yet"
-            elif not all(connection.is_complete for connection in alike):
-                fact = "its earlier requests are not known"
             elif unused:
                 fact = f"asked for the metadata of {name_some(unused)}, but completed no Produce or Fetch"
             elif len(related) > len(connections):
@@ -165,10 +164,10 @@ class ClientReport:
 
     def _facts(self, client: Client) -> list[str]:
         facts = []
-        if count := sum(connection.produce_count for connection in client):
+        if count := sum(connection.facts.produce_count for connection in client):
             topics = dict.fromkeys(topic for connection in client for topic in connection.written_topics)
             facts.append(f"sent {format_count(count, 'Produce request')} for {name_some(list(topics))}")
-        if any(connection.is_share_consumer for connection in client):
+        if any(connection.facts.is_share_consumer for connection in client):
             facts.append("read as a share consumer")
         else:
             facts += self._describe_fetches(client)
@@ -178,24 +177,31 @@ class ClientReport:
 
     def _describe_fetches(self, client: Client) -> list[str]:
         places: defaultdict[str, list[str]] = defaultdict(list)
-        readings = ((*item, connection) for connection in client for item in connection.readings.items())
-        for partition, reading, connection in sorted(readings, key=lambda item: item[0]):
-            outcome = " with read_committed" if connection.is_read_committed else ""
-            if not outcome and partition.topic in self._transactional_topics and "Fetch" in connection.last_requests:
+        fetched = ((partition, each) for each in client for partition in dict.fromkeys((*each.readings, *each.fetched)))
+        for partition, connection in sorted(fetched, key=lambda item: item[0]):
+            reading = connection.readings.get(partition)
+            outcome = " with read_committed" if connection.facts.is_read_committed else ""
+            if not outcome and partition.topic in self._transactional_topics:
                 outcome = " with read_uncommitted, which includes open and aborted transactions"
-            if self._has_skipped(partition, reading):
+            if reading is not None and self._has_skipped(reading):
                 outcome += ", which was the end of the log, so it skipped the earlier records"
-            if reading.has_data:
-                outcome += ", and got data"
-            elif connection.is_complete:
-                outcome += ", and got no data"
-            places[outcome].append(_describe_offsets(partition, reading))
-        return [f"fetched {name_some(names)}{outcome}" for outcome, names in places.items()]
+            outcome += ", and got data" if reading is not None and any(reading.all_runs()) else ", and got no data"
+            places[outcome].append(
+                _describe_offsets(partition, reading, connection.facts.refused_offsets.get(partition))
+            )
+        # The history has no offsets of a call in this process, or of a fetch that a fault rule has refused.
+        others = [
+            topic
+            for each in client
+            if not places and "Fetch" in each.last_requests
+            for topic in each.last_requests["Fetch"].topics
+        ]
+        return [
+            f"fetched {name_some(names)}{outcome}" for outcome, names in ({"": others} if others else places).items()
+        ]
 
-    def _has_skipped(self, partition: TopicPartition, reading: Reading) -> bool:
-        offset = reading.first_offset
-        is_at_end = offset == reading.looked_up.get("latest") != reading.looked_up.get("earliest")
-        return bool(offset) and is_at_end and (partition, reading.position) not in self._resumed
+    def _has_skipped(self, reading: Reading) -> bool:
+        return bool(reading.first_offset) and reading.origin == "latest" and reading not in self._resumed
 
     def _describe_commits(self, client: Client) -> list[str]:
         commits: defaultdict[str, dict[TopicPartition, int]] = defaultdict(dict)
@@ -262,10 +268,9 @@ def _likeness(connection: ConnectionActivity) -> Hashable:
         connection.client_id,
         _describe_state([connection]),
         frozenset(connection.written_topics),
-        frozenset(partition.topic for partition in connection.readings),
+        frozenset(partition.topic for partition in connection.fetched),
         frozenset(connection.commits),
-        connection.is_read_committed,
-        connection.is_complete,
+        connection.facts.is_read_committed,
         tuple(_describe_last_errors([connection])),
     )
 
@@ -288,15 +293,15 @@ def _add_to_disjoint_list(lists: list[list[ConnectionActivity]], connection: Con
 
 def _topics_used_by(connection: ConnectionActivity) -> Iterator[str]:
     yield from connection.written_topics
-    yield from (partition.topic for partition in connection.readings)
+    yield from (partition.topic for partition in connection.fetched)
 
 
-def _describe_offsets(partition: TopicPartition, reading: Reading) -> str:
-    text = str(partition) if reading.first_offset is None else f"{partition} from offset {reading.first_offset}"
-    if reading.last_offset not in (None, reading.first_offset):
-        text += f" (last at offset {reading.last_offset})"
-    if reading.refused_offset is not None:
-        text += f" (offset {reading.refused_offset} was out of range)"
+def _describe_offsets(partition: TopicPartition, reading: Reading | None, refused_offset: int | None) -> str:
+    text = str(partition) if reading is None else f"{partition} from offset {reading.first_offset}"
+    if reading is not None and reading.end != reading.first_offset:
+        text += f" (now at offset {reading.end})"
+    if refused_offset is not None:
+        text += f" (offset {refused_offset} was out of range)"
     return text
 
 

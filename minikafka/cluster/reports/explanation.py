@@ -3,21 +3,15 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from itertools import chain, dropwhile
+from itertools import dropwhile
 
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.event_text import format_timeline, join_deletions, merge_events
-from minikafka.broker.requests.request_log import RequestLog
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.polling import lines_or_error
 from minikafka.cluster.reports.client_report import ClientReport
-from minikafka.cluster.reports.connection_activity import (
-    ActivityReader,
-    ConnectionActivity,
-    Membership,
-    connections_by_client,
-)
-from minikafka.cluster.reports.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
+from minikafka.cluster.reports.connection_activity import read_clients
+from minikafka.cluster.reports.group_starts import describe_group_starts, describe_unjoined_groups, latest_starts
 from minikafka.cluster.reports.likely_causes import (
     describe_delayed_elections,
     describe_expiries,
@@ -74,27 +68,9 @@ def _group_names(brokers: Brokers) -> list[str]:
     return sorted(names)
 
 
-def _read_clients(brokers: Brokers, clients: KnownClients) -> list[list[ConnectionActivity]]:
-    image = brokers.view.commits.newest_image()
-    topic_names = {} if image is None else image.topic_names
-    journal = brokers.traffic.journal
-    reader = ActivityReader(clients.records.values(), topic_names, is_complete=journal.is_complete)
-    # The journal lacks the requests that wait for a response, and those that it has dropped.
-    for key, member in clients.history.members().items():
-        if member.connection in clients.records:
-            membership = Membership(was_accepted=bool(member.topics))
-            reader.connection(member.connection, member.client_id).memberships[key] = membership
-    for request in RequestLog(journal, topic_names.get):
-        reader.read(request)
-    recent = (each.last_fetches(topic_names) for each in brokers.traffic.fetches.recent_readers)
-    for fetch in chain(*clients.fetches.values(), *recent):
-        if fetch.connection in clients.records:
-            reader.connection(fetch.connection, fetch.client_id).add_waiting_fetch(fetch.partition)
-    return connections_by_client(reader.connections())
-
-
 def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
-    all_clients = _read_clients(brokers, clients)
+    image = brokers.view.commits.newest_image()
+    all_clients = read_clients(brokers.clients, clients.records, {} if image is None else image.topic_names)
     connections = [connection for client in all_clients for connection in client]
     members = {
         key
@@ -103,22 +79,23 @@ def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
         for key in runner.coordinator.group_and_member_ids()
     }
     # A member whose coordinator is down or loading has not been removed.
-    members.update(key for key in clients.history.members() if clients.runner_of(key[0]) is None)
+    members.update(key for key, _ in clients.history.members() if clients.runner_of(key[0]) is None)
     removals = {
         (event.group, event.member_id): event.reason
         for event in tuple(brokers.events.events)
         if isinstance(event, RebalanceStarted) and event.group is not None and event.member_id is not None
     }
-    starts = find_group_starts(connections)
+    starts = latest_starts(brokers.clients)
     about_groups = describe_group_starts(starts)
-    if brokers.traffic.journal.is_complete:
-        about_groups += describe_unjoined_groups(connections, {group for group, _ in members})
+    about_groups += describe_unjoined_groups(
+        connections, [*brokers.clients.ledger.groups, *(group for group, _ in members)]
+    )
     about_clients = ClientReport(all_clients, starts, members, removals).lines(_CLIENTS_MAX)
     expiries = describe_expiries(tuple(brokers.events.events), starts, connections)
     return [
         *describe_failed_logins(connections),
         *expiries,
-        *describe_repeated_deliveries(connections, starts, removals),
+        *describe_repeated_deliveries(connections, removals),
         *about_clients,
         *truncate_lines(about_groups, _GROUP_STARTS_MAX),
     ]

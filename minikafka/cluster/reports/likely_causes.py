@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from minikafka.broker.clients.claims import Claim
 from minikafka.broker.event_text import describe_merged, merge_events
 from minikafka.cluster.losses.cluster_losses import ClusterLosses
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
-from minikafka.cluster.reports.group_starts import GroupStart
 from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.events import Event, OffsetsExpired, TransactionalIdExpired
 from minikafka.core.base.words import format_count, name_some
@@ -81,7 +81,7 @@ def describe_failed_logins(connections: Iterable[ConnectionActivity]) -> list[st
     for connection in sorted(connections, key=lambda connection: connection.id):
         if (problem := _login_problem(connection)) is not None:
             failures[connection.client_id] = [*failures.pop(connection.client_id, ()), (connection, problem)]
-        elif connection.last_requests.keys() - {"ApiVersions", *_LOGIN_APIS}:
+        elif connection.last_requests.keys() - {"ApiVersions", *_LOGIN_APIS} or connection.fetched:
             last_success[connection.client_id] = connection.id
     lines: list[str] = []
     for client_id, failed in list(failures.items())[-_LINES_MAX:]:
@@ -106,17 +106,16 @@ def _login_problem(connection: ConnectionActivity) -> str | None:
 
 
 def describe_expiries(
-    events: Iterable[Event], starts: Sequence[GroupStart], connections: Iterable[ConnectionActivity]
+    events: Iterable[Event], starts: Sequence[Claim], connections: Iterable[ConnectionActivity]
 ) -> list[str]:
     """Return the latest expiries of what a client has then missed."""
     return list(dict.fromkeys(_missed_expiries(events, starts, connections)))[-_LINES_MAX:]
 
 
 def _missed_expiries(
-    events: Iterable[Event], starts: Sequence[GroupStart], connections: Iterable[ConnectionActivity]
+    events: Iterable[Event], starts: Sequence[Claim], connections: Iterable[ConnectionActivity]
 ) -> Iterator[str]:
-    latest = {(start.group, start.partition): start for start in starts}
-    uncommitted = {place for place, start in latest.items() if start.lookup.committed is None}
+    uncommitted = {(each.group, each.partition) for each in starts if each.question and each.question.offset is None}
     refused = {
         connection.transactional_id
         for connection in connections

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
 from minikafka.cluster.missed.missed_range import MissedRange
 from minikafka.cluster.reports.summary import Cause, truncate_lines
 from minikafka.cluster.waits.group_misses import find_misses
@@ -47,11 +48,17 @@ def describe_missed_records(brokers: Brokers, groups: Iterable[str]) -> list[str
     """Return the lines of a summary. Records that a reset or a seek has passed over are no likely cause."""
     certain: list[str] = []
     uncertain: list[str] = []
+    dropped: list[str] = []
     for name in groups:
-        misses = find_misses(brokers, name)
-        totals = total_misses(name, misses.certain)
+        misses = find_misses(brokers, name, REPORT_BYTES_MAX)
+        dropped += [name] * misses.is_dropped
+        totals = total_misses(name, misses.certain, "has missed" if misses.is_exact else "has missed up to")
         certain += [total.text if total.reason in _ON_PURPOSE else Cause(total.text) for total in totals]
         for total in total_misses(name, misses.uncertain, "may have missed")[:1]:
             text = f"{total.text}. To be certain, give each consumer its own client.id"
             uncertain.append(text if total.reason in _ON_PURPOSE else Cause(text))
+    if dropped:
+        uncertain.append(
+            f"the missed records of {name_some(dropped)} are unknown, because the cluster has had too many groups"
+        )
     return truncate_lines(sorted([*certain, *uncertain], key=lambda line: not isinstance(line, Cause)), _LINES_MAX)

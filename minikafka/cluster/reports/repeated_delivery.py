@@ -6,20 +6,18 @@ So one repeat is a likely cause only if a member has dropped out of its group.
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import accumulate
 
-from minikafka.broker.requests.member_history import MemberKey
+from minikafka.broker.clients.connections import MemberKey, Run
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
-from minikafka.cluster.reports.group_starts import GroupStart
 from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import name_some
 
 _LINES_MAX = 2
 _STUCK_FETCHES = 3
-"""A consumer that gets records from the same offset this often is making no progress."""
+"""A consumer that gets a record this often, and goes back to it more than once, is making no progress."""
 _SLOW = "takes longer than max.poll.interval.ms for the records of one poll; raise it, or lower max.poll.records"
 _REMOVALS = {
     "rebalance_timeout": f"a member was removed for missing a rebalance, as happens if it {_SLOW}",
@@ -28,7 +26,7 @@ _REMOVALS = {
 
 
 def describe_repeated_deliveries(
-    connections: Sequence[ConnectionActivity], starts: Sequence[GroupStart], removals: Mapping[MemberKey, str]
+    connections: Sequence[ConnectionActivity], removals: Mapping[MemberKey, str]
 ) -> list[str]:
     """Return a line for each of the first groups or connections that got records more than once.
 
@@ -37,12 +35,12 @@ def describe_repeated_deliveries(
     """
     dropouts = dict(_find_dropouts(connections, removals))
     lines: list[str] = []
-    for (name, group), partitions in _deliveries_by_reader(connections, starts).items():
+    for (name, group), partitions in _runs_by_reader(connections).items():
         cause = dropouts.get(group)
         repeats = []
-        for partition, deliveries in sorted(partitions.items()):
-            times, offset = _most_repeated(deliveries)
-            is_stuck = max(Counter(start for start, _ in deliveries).values()) >= _STUCK_FETCHES
+        for partition, runs in sorted(partitions.items()):
+            times, offset = _most_repeated(runs)
+            is_stuck = times >= _STUCK_FETCHES and sum(run.times for run in runs if run.start == offset) > 1
             if is_stuck or (times > 1 and cause is not None):
                 repeats.append(f"{partition} at offset {offset} ({times:,} times)")
         if repeats:
@@ -51,40 +49,29 @@ def describe_repeated_deliveries(
     return lines[:_LINES_MAX]
 
 
-def _deliveries_by_reader(
-    connections: Sequence[ConnectionActivity], starts: Sequence[GroupStart]
-) -> dict[tuple[str, str | None], dict[TopicPartition, list[tuple[Offset, Offset]]]]:
-    """Return the deliveries by the name of their reader, and its likely group.
-
-    Namesakes read the same records by right, so connections are added up only if a group's start was on each.
-    """
-    owners = {(start.partition, start.reading.position): start.group for start in starts if start.reading is not None}
-    groups: defaultdict[str | None, dict[str, None]] = defaultdict(dict)
+def _runs_by_reader(
+    connections: Sequence[ConnectionActivity],
+) -> dict[tuple[str, str | None], dict[TopicPartition, list[Run]]]:
+    """Return the runs of fetches by the name of their reader, and its group if that is known."""
+    readers: dict[tuple[str, str | None], dict[TopicPartition, list[Run]]] = {}
     for connection in connections:
-        groups[connection.client_id].update(dict.fromkeys(group for group, _ in connection.memberships))
-    readers: dict[tuple[str, str | None], dict[TopicPartition, list[tuple[Offset, Offset]]]] = {}
-    for connection in connections:
+        consumer = connection.facts.consumer
+        name = f"client {connection.client_id or 'without an id'} (connection {connection.id})"
+        key = (name, None) if consumer is None else (f"group {consumer.group}", consumer.group)
         for partition, reading in connection.readings.items():
-            if not (connection.id and reading.deliveries):
-                continue
-            group = owners.get((partition, reading.position))
-            name = f"group {group}"
-            if group is None:
-                name = f"client {connection.client_id or 'without an id'} (connection {connection.id})"
-                candidates = list(groups[connection.client_id])
-                group = candidates[0] if len(candidates) == 1 else None
-            readers.setdefault((name, group), {}).setdefault(partition, []).extend(reading.deliveries)
+            if runs := list(reading.all_runs()):
+                readers.setdefault(key, {}).setdefault(partition, []).extend(runs)
     return readers
 
 
-def _most_repeated(deliveries: Sequence[tuple[Offset, Offset]]) -> tuple[int, Offset]:
+def _most_repeated(runs: Sequence[Run]) -> tuple[int, Offset]:
     """Return how often the most repeated offset was sent, and the first such offset.
 
-    >>> _most_repeated([(0, 10), (3, 10), (10, 12), (4, 12)])
-    (3, 4)
+    >>> _most_repeated([Run(0, 10, 1), Run(3, 10, 1), Run(10, 12, 1), Run(4, 12, 2)])
+    (4, 4)
     """
-    starts, ends = (sorted(bounds) for bounds in zip(*deliveries, strict=True))
-    counts = ((bisect_right(starts, offset) - bisect_right(ends, offset), offset) for offset in starts)
+    changes = sorted(change for run in runs for change in ((run.start, run.times), (run.end, -run.times)))
+    counts = zip(accumulate(step for _, step in changes), (offset for offset, _ in changes), strict=True)
     return max(counts, key=lambda count: count[0])
 
 

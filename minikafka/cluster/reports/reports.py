@@ -28,9 +28,8 @@ class Reports:
         topics are included if they have a problem. Failed waits show this text.
 
         Each line about a client says whether it is still connected. Clients with the same
-        `client.id` are told apart by their member id or producer id. A Fetch has neither, so the
-        reading of a consumer appears under the ids of its `connections`, with the offset at which
-        each began. For a member that is disconnected or holds up a rebalance, it gives the time
+        `client.id` are told apart by their member id or producer id, and otherwise by the ids of
+        their `connections`. The line of a consumer has the offsets at which it began. For a member that is disconnected or holds up a rebalance, it gives the time
         until the coordinator removes it. A group's lag includes all topics that
         `wait_consumed` waits for. The wording is for people, and may change in any release.
         """

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Container, Iterator
 from contextlib import suppress
 
 from minikafka.broker.broker import Broker
-from minikafka.broker.requests.member_history import MemberKey
+from minikafka.broker.clients.connections import MemberKey
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.services.service_clients import ServiceClients

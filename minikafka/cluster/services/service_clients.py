@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Iterator
 from contextlib import contextmanager, suppress
 
+from minikafka.broker.clients.connections import MemberKey
 from minikafka.broker.net.connection_log import was_closed_by_client
-from minikafka.broker.requests.member_history import MemberKey
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.local_groups import LocalGroups
@@ -32,7 +32,7 @@ class ServiceClients:
     def watching(self, running_pid: Callable[[], int | None]) -> Iterator[None]:
         """Follow the requests for the time of a block; `running_pid` returns the service's first process."""
         self._running_pid = running_pid
-        watchers = self._brokers.traffic.watchers
+        watchers = self._brokers.clients.watchers
         watchers.append(self)
         try:
             yield
@@ -75,7 +75,7 @@ class ServiceClients:
 
     def members(self) -> list[MemberKey]:
         """Return the service's current and former members."""
-        return [key for key, known in self._brokers.traffic.members.members().items() if known.connection in self._own]
+        return [key for key, known in self._brokers.clients.members() if known.connection in self._own]
 
     def take_unnamed_joins(self) -> list[str]:
         """Return the groups that the service has asked to join, without getting its member id."""
@@ -95,7 +95,7 @@ class ServiceClients:
         clock = self._brokers.hosting.clock
         records = {record.id: record for record in self._brokers.connections.records(ending_as_closed=True)}
         ages_ms = []
-        for (group_id, member_id), known in clients.history.members().items():
+        for (group_id, member_id), known in clients.history.members():
             record = records.get(known.connection)
             if record is None or self._own.get(record.id) != pid:
                 continue

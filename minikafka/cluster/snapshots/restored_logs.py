@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection
 
 from msgspec.structs import replace
 
-from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.clients.connections import ClientConnection
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.cluster.nodes.local_hosting import Disks
@@ -43,15 +43,14 @@ class LogsAfterSnapshot:
         self,
         image: MetadataImage,
         groups: Collection[str],
-        clients: Collection[ConnectedClients],
+        clients: Collection[ClientConnection],
         groups_without_commits: Collection[str] = (),
     ) -> None:
         self.image = image
         self.removed_commits: list[OffsetCommitted] = []
         self._groups_without_commits = groups_without_commits
-        self._fetched = {fetch.partition for client in clients for fetch in client.last_fetches(image)}
-        # A call within this process has the connection number 0, which never closes.
-        ids = {name for client in clients for n, name in client.transactional_ids.items() if n}
+        self._fetched = {fetch.partition for client in clients for fetch in client.last_fetches(image.topic_names)}
+        ids = {client.transactional_id for client in clients if client.transactional_id is not None}
         owners = {OFFSETS_TOPIC: groups, TRANSACTIONS_TOPIC: ids}
         self._owners = {topic: names for topic, names in owners.items() if names}
         self._later: list[PartitionLog] = []

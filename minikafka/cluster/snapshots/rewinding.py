@@ -18,6 +18,7 @@ from msgspec.structs import asdict, replace
 from minikafka.broker.broker import Broker
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.fetch.fetch_sessions import ParkedFetch
+from minikafka.broker.ledgers import Restoration
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.snapshots.restored_logs import LogsAfterSnapshot
@@ -95,7 +96,11 @@ def _is_same_except_epochs(old: TopicImage, new: TopicImage | None) -> bool:
 
 
 async def rewind_logs_to_snapshot(
-    brokers: Brokers, saved: SavedCluster, continued_logs: LogsAfterSnapshot, keep_clients: bool
+    brokers: Brokers,
+    saved: SavedCluster,
+    continued_logs: LogsAfterSnapshot,
+    restoration: Restoration,
+    keep_clients: bool,
 ) -> int:
     """Put the changed logs back; return the metadata offset at which the brokers serve them.
 
@@ -109,8 +114,7 @@ async def rewind_logs_to_snapshot(
     kept = continued_logs.image.topics
     partitions = sorted(partition for partition in changed if partition.topic in kept)
     image = brokers.view.image()
-    brokers.losses.restore(saved.losses, set(partitions))
-    brokers.losses.replay.restore(saved.replay, partitions)
+    saved.restore_ledgers(restoration._replace(partitions=dict.fromkeys(partitions)))
     dropped = []
     for partition in partitions:
         name = str(partition)

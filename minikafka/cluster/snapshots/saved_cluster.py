@@ -2,26 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
-from typing import TYPE_CHECKING, TypeAlias
+from collections.abc import Mapping
+from typing import Any, TypeAlias
 
 from msgspec import Struct
 
-from minikafka.broker.connected_clients import ConnectedClients
-from minikafka.cluster.losses.cluster_losses import SavedLosses
-from minikafka.cluster.losses.replay_facts import SavedFacts
+from minikafka.broker.ledgers import Ledger, Restoration
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
 from minikafka.cluster.nodes.node import Node
-from minikafka.cluster.views.known_commits import CommitPoints
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.faults import Fault
-
-if TYPE_CHECKING:
-    from minikafka.broker.reads.read_ledger import SavedReads
 
 Member: TypeAlias = tuple[str, str]
 """A group id and a member id."""
@@ -38,11 +32,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
         fault_count: the number of faults that the cluster has had.
         registered: the running brokers whose registration was valid.
         members: each with the partition of its coordinator.
-        clients: not copied, because they outlive a broker that crashes.
-        commit_points: the high watermarks of replicas that were no longer open.
-        losses: the lost records, and the promises of leaders that the disks do not show.
-        replay: the commits of groups, and the writes to lost keys, which the disks may not show either.
-        reads: what the groups have consumed and missed.
+        ledgers: the state of each of `Brokers.ledgers`.
         registry_faults: the faults of the schema registry, which a restore does not end.
     """
 
@@ -59,12 +49,13 @@ class SavedCluster(Struct, frozen=True, eq=False):
     given: Mapping[str, ConfigInput]
     configs: Mapping[int, BrokerConfig]
     members: Mapping[Member, int]
-    clients: Collection[ConnectedClients]
-    commit_points: CommitPoints
-    losses: SavedLosses
-    reads: SavedReads
-    replay: SavedFacts
+    ledgers: Mapping[Ledger[Any], object]
     registry_faults: frozenset[Fault]
+
+    def restore_ledgers(self, restoration: Restoration) -> None:
+        """Put each ledger back."""
+        for ledger, saved in self.ledgers.items():
+            ledger.restore(saved, restoration)
 
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):

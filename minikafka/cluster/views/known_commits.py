@@ -7,10 +7,12 @@ moment what the client was told.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Container, Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeAlias
 
 from minikafka.broker.event_history import ReplicaKnowledge
+from minikafka.broker.ledgers import Restoration
+from minikafka.core.base.mappings import apply_changes
 
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
@@ -67,9 +69,14 @@ CommitPoints: TypeAlias = Mapping["TopicId", Mapping[int, Mapping[int, CommitPoi
 
 
 class KnownCommits(ReplicaKnowledge):
-    """The high watermarks and the metadata of each broker's latest process, running or not."""
+    """The high watermarks and the metadata of each broker's latest process, running or not: a `Ledger`.
 
-    def __init__(self) -> None:
+    Args:
+        running: has the ids of the running brokers, at any time.
+    """
+
+    def __init__(self, running: Container[int]) -> None:
+        self._running = running
         self._brokers: dict[int, Broker] = {}
         self._points: dict[TopicId, dict[int, dict[int, CommitPoint]]] = {}
         self._former_image: MetadataImage | None = None
@@ -132,19 +139,29 @@ class KnownCommits(ReplicaKnowledge):
         """Return the leader epochs that each replica of a log's partition has, or had before it lost its disk."""
         return [point.epoch_starts for point in self._points_of(log)]
 
-    def save(self, running: Mapping[int, object]) -> CommitPoints:
+    def save(self) -> CommitPoints:
         """Return the points that a copy of the running brokers' logs lacks."""
         for broker_id, broker in self._brokers.items():
-            if broker_id not in running:
+            if broker_id not in self._running:
                 self._remember_logs_of(broker)
         return _copy_points(self._points)
 
-    def restore(self, points: CommitPoints, running: Mapping[int, object]) -> None:
+    def restore(self, saved: CommitPoints, restoration: Restoration) -> None:
         """Go back to saved points, and forget the brokers that are not running."""
-        self._brokers = {broker_id: broker for broker_id, broker in self._brokers.items() if broker_id in running}
-        self._points = _copy_points(points)
+        self._brokers = {broker_id: broker for broker_id, broker in self._brokers.items() if broker_id in self._running}
+        self._points = _copy_points(saved)
         self._former_image = self._former_quorum = None
         self._former_logs.clear()
+
+    def merge(
+        self, base: CommitPoints, before: CommitPoints, after: CommitPoints, topics: Collection[str]
+    ) -> CommitPoints:
+        """Return `base` with the points that have changed from `before` to `after`."""
+        return apply_changes(base, before, after)
+
+    def close(self) -> None:
+        """Release the stopped brokers."""
+        self.restore({}, Restoration())
 
     def _points_of(self, log: LogOutline) -> Iterator[CommitPoint]:
         yield from self._points.get(log.topic_id, {}).get(log.partition.partition, {}).values()

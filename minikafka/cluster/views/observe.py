@@ -65,7 +65,7 @@ class ClusterView:
     ) -> None:
         self.nodes = nodes
         self.has_lost_disk = has_lost_disk
-        self.commits = KnownCommits()
+        self.commits = KnownCommits(nodes)
         self._are_connected = are_connected
 
     def node(self, broker: int) -> Node:

@@ -24,6 +24,7 @@ _ADVICE = {
     "retention": "Let the group commit them sooner, or raise retention.ms or retention.bytes",
     "truncation": "Reset the group to the first of them, or prevent the loss",
     "recreated": "Stop the consumers before you delete a topic, or reset the group to the first of them",
+    "beyond-end": "Commit the offset of the last record plus one. A position is already that offset",
 }
 """For each reason that fails the wait."""
 
@@ -34,6 +35,7 @@ class GroupWork(NamedTuple):
     Args:
         group: has the offsets of all partitions that count.
         starts: the offset from which its consumer still has to commit a partition, if that consumer is known.
+        starts_with_gaps: the same if missed records are allowed. It differs while namesakes leave the start open.
         held_back: the partitions in which it is going to get a record that a `RecordFinder` does not see.
         unproven: those in a topic that only a consumer reads which has never committed. They count only
             while that consumer is connected, which the value says.
@@ -42,6 +44,7 @@ class GroupWork(NamedTuple):
 
     group: Group
     starts: Mapping[TopicPartition, Offset] = {}
+    starts_with_gaps: Mapping[TopicPartition, Offset] = {}
     held_back: Container[TopicPartition] = ()
     unproven: Mapping[TopicPartition, bool] = {}
     find_missed: Callable[[ReadableCache], list[MissedRange]] = lambda cache: []
@@ -103,12 +106,13 @@ class Consumption:
     def _describe_unconsumed_partitions(self, work: GroupWork) -> str | None:
         self._finder.reset_ranges_and_read_budget()
         behind, never_committed = [], []
+        starts = work.starts_with_gaps if self._allow_missed else work.starts
         for partition, offset in work.group.offsets.items():
             if offset.lag is None:
                 behind.append(f"{partition} has no running leader")
                 continue
             # Offsets of transaction markers have no record: a lag alone proves nothing.
-            first = max(offset.committed or 0, work.starts.get(partition, 0))
+            first = max(offset.committed or 0, starts.get(partition, 0))
             has_record = bool(offset.lag) and self._finder.has_unconsumed_record(partition, first)
             if not work.unproven.get(partition, True):
                 continue

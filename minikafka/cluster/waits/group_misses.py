@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from math import inf
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.miss_finder import GroupMisses, MissFinder
@@ -15,28 +15,33 @@ from minikafka.core.base.errors import KafkaError
 __all__ = ["GroupMisses", "find_misses"]
 
 
-def find_misses(brokers: Brokers, name: str, topics: Sequence[str] | None = None) -> GroupMisses:
-    """Return what a group has missed in all or some of its topics, whichever brokers are down."""
-    known = brokers.traffic.reads.groups.get(name)
+def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMisses:
+    """Return what a group has missed, whichever brokers are down.
+
+    Args:
+        bytes_max: limits what is read of the logs to tell records from markers.
+    """
+    known = brokers.clients.ledger.groups.get(name)
     try:
         group = read_group(LocalGroups(brokers.logs), name, offsets=False)
         if group.kind == "share":
             return GroupMisses(name, is_known=False)
         if group.coordinator is not None and group.state != "Dead":
-            group = GroupWorkReader(brokers, KnownClients(brokers), group).group_with_all_partitions(topics)
-            return MissFinder(brokers, name, {key: each.committed for key, each in group.offsets.items()}).misses()
+            group = GroupWorkReader(brokers, KnownClients(brokers), group).group_with_all_partitions()
+            return MissFinder(
+                brokers, name, {key: each.committed for key, each in group.offsets.items()}, bytes_max
+            ).misses()
         has_coordinator = True
     except KafkaError:
         has_coordinator = False
     # The coordinator is down, or has removed the group because its offsets have expired.
     offsets = {
-        each.reads.partition: None if has_coordinator else each.committed
+        each.partition: None if has_coordinator else each.committed
         for each in ([] if known is None else known.progress.values())
-        if each.committed is not None or each.trails or each.reads.partition.topic in each.group.subscriptions
-        if topics is None or each.reads.partition.topic in topics
+        if each.committed is not None or each.claim or (known and each.partition.topic in known.subscriptions)
     }
-    if not offsets and (known is None or not known.members):
+    if not offsets and (known is None or not known.members) and name not in brokers.clients.ledger.forgotten:
         return GroupMisses(name, is_known=False)
     if not brokers.nodes:
         return GroupMisses(name, offline=sorted(offsets))
-    return MissFinder(brokers, name, offsets).misses()
+    return MissFinder(brokers, name, offsets, bytes_max).misses()

@@ -1,22 +1,22 @@
-"""The clients of a cluster, as its brokers know them: the one source for waits and reports.
+"""Whether members are still there, and whether consumers are reading, according to the history of clients.
 
 docs/maintainers/design/0037-clients.md explains what the brokers can know, and what they cannot.
 """
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum, auto
-from functools import cached_property, lru_cache
+from functools import cache, cached_property, lru_cache
 from itertools import chain
 from math import inf
 from typing import TYPE_CHECKING
 
-from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.clients.claim_table import HOLD_MS
+from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, PartitionFetch
+from minikafka.broker.clients.group_history import KnownMember
 from minikafka.broker.net.connection_log import ConnectionRecord, was_closed_by_client
-from minikafka.broker.requests.consumer_fetches import NO_POSITION, PartitionFetch
-from minikafka.broker.requests.member_history import KnownMember
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.waits.group_view import Group, GroupMember, read_group, read_subscriptions
@@ -24,6 +24,7 @@ from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.groups.state.classic_group import CONSUMER_PROTOCOL_TYPE, subscribed_topics
+from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
@@ -31,6 +32,8 @@ if TYPE_CHECKING:
 
 RECONNECT_MS = 5_000
 """The time that a member has to reach its new coordinator, after it has closed the connection to the former one."""
+LOOKUP_MS = 300
+"""A consumer without an offset sends ListOffsets within this time; librdkafka waits 100 ms first."""
 NEXT_FETCH_MS = 100
 """A consumer without a backlog fetches again within this time after it has got records."""
 
@@ -59,11 +62,11 @@ class KnownClients:
     Create a new object for each check, because it caches what it has read.
 
     Attributes:
-        history: the current and former members of all groups.
+        history: all that the cluster remembers about its clients.
     """
 
     def __init__(self, brokers: Brokers) -> None:
-        self.history = brokers.traffic.members
+        self.history = brokers.clients
         self._brokers = brokers
         self._view = brokers.view
         self._groups = LocalGroups(brokers.logs)
@@ -130,12 +133,8 @@ class KnownClients:
         if not group.protocol_type:
             return {}  # it has never had a member, so the history is that of a deleted group
         alive = {member.member_id for member in group.members if self.presence(group, member) is not Presence.GONE}
-        return self.history.unreplaced_members(group.name, alive)
-
-    def is_open(self, connection: int) -> bool:
-        """Return True if the brokers still have the connection with this id."""
-        record = self.records.get(connection)
-        return record is not None and record.state != "closed"
+        known = self.history.ledger.groups.get(group.name)
+        return {} if known is None else known.unreplaced_members(alive)
 
     def runner_of(self, name: str) -> GroupCoordinatorRunner | None:
         """Return the running coordinator of a group; None if there is none, or if it is loading."""
@@ -157,18 +156,8 @@ class KnownClients:
 
     # --- readers -----------------------------------------------------------------------------
 
-    def arrival_times_ms(self, group: Group) -> dict[str, int]:
-        """Return when a group first saw each client id. A connection that was reading then is not a member's."""
-        arrival_ms: dict[str, int] = {}
-        for known in self.history.members_of(group.name).values():
-            arrival_ms.setdefault(known.client_id, known.first_seen_ms)
-        return arrival_ms
-
     def members_have_positions(self, group: Group, called_ms: int) -> bool:
         """Return True if each member of a stable group is reading all of its partitions.
-
-        A fetch names no group, only a client id. If connected members of several groups share
-        that id, each of them must be fetching the partition on a connection of its own.
 
         Args:
             called_ms: the steady time at which the wait began.
@@ -179,17 +168,44 @@ class KnownClients:
         if runner is None:
             return False
         changed_ms = runner.changed_ms.get(group.name, -1)
-        arrival_ms = self.arrival_times_ms(group)
 
         def has_position(client_id: str, partition: TopicPartition) -> bool:
-            fetches = [fetch for fetch in self._current_fetches(partition, called_ms) if fetch.client_id == client_id]
-            return len(fetches) >= self._reading_members[client_id, partition] and any(
-                fetch.at_ms > changed_ms and fetch.reading_since_ms >= arrival_ms.get(client_id, -1)
-                for fetch in fetches
+            return any(
+                fetch.at_ms > changed_ms
+                and fetch.connection.client_id == client_id
+                and self._may_prove(fetch, group.name)
+                for fetch in self._current_fetches(partition, called_ms)
             )
 
         return all(
             has_position(member.client_id, partition) for member in group.members for partition in member.partitions
+        )
+
+    def _may_prove(self, fetch: PartitionFetch, name: str) -> bool:
+        """Return True if a fetch is the group's, or may be so while no other connection is expected."""
+        connection = fetch.connection
+        if name not in connection.owners:
+            return False
+        claim = self.history.ledger.claims.claim_of(connection.owners[name], fetch.partition)
+        if claim is None or claim.at_ms + HOLD_MS <= self._now_ms:
+            return True
+        if connection.consumer is None:
+            return claim.is_met()
+        if not (claim.is_weak and claim.question and claim.has_presumed_takers()):
+            return True
+        # It has not begun where the consumer's offset said. So the consumer has sought, or is yet to come.
+        return claim.at_ms + LOOKUP_MS <= self._now_ms and not self._is_namesake_about_to_fetch(connection)
+
+    def _is_namesake_about_to_fetch(self, connection: ClientConnection) -> bool:
+        """Return True if another connection with this client id looks up offsets at the same broker."""
+        return any(
+            each.socket.client_id == connection.client_id
+            and (
+                each.socket.awaited_api_key == ApiKey.LIST_OFFSETS
+                or any(at_ms + HOLD_MS > self._now_ms for _, at_ms in each.lookups.values())
+            )
+            for each in self.history.open_connections()
+            if each.socket is not None and each.broker == connection.broker and not each.fetch_times
         )
 
     def partitions_without_reader(self, topic: str, called_ms: int | None = None) -> list[TopicPartition]:
@@ -203,77 +219,72 @@ class KnownClients:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
-        subscribers = dict.fromkeys(
-            (name, member.client_id) for (name, _), member in self.history.subscribers_of(topic).items()
-        )
-        changed_ms: defaultdict[str, float] = defaultdict(lambda: NO_POSITION)
-        for name, client_id in subscribers:
-            if (runner := self.runner_of(name)) is not None:
-                changed_ms[client_id] = max(changed_ms[client_id], runner.changed_ms.get(name, NO_POSITION))
-                if called_ms is not None:
-                    group = read_group(self._groups, name, offsets=False)
-                    if not group.is_stable and any(member.client_id == client_id for member in group.members):
-                        changed_ms[client_id] = inf
+
+        @cache
+        def changed_ms(consumer: Consumer) -> float:
+            runner = self.runner_of(consumer.group) if consumer.member_id else None
+            if runner is None:
+                return NO_POSITION
+            if called_ms is not None:
+                group = read_group(self._groups, consumer.group, offsets=False)
+                if not group.is_stable and any(member.client_id == consumer.client_id for member in group.members):
+                    return inf
+            return runner.changed_ms.get(consumer.group, NO_POSITION)
+
         partitions = (TopicPartition(topic, number) for number in self._view.partitions(topic))
         return [
             partition
             for partition in partitions
             if not any(
-                fetch.at_ms > changed_ms[fetch.client_id]
+                fetch.at_ms > min(map(changed_ms, fetch.connection.owners.values()), default=NO_POSITION)
                 for fetch in self._current_fetches(partition, called_ms or NO_POSITION)
             )
         ]
 
-    def _current_fetches(self, partition: TopicPartition, called_ms: int) -> list[PartitionFetch]:
-        """Return the fetches that are waiting, came after the call, or are the last ones of a working consumer.
+    def _current_fetches(self, partition: TopicPartition, called_ms: int) -> Iterator[PartitionFetch]:
+        """Yield the fetches that are waiting, came after the call, or are the last ones of a working consumer.
 
         Any other fetch may be that of a stopped client.
         """
-        return [
+        return (
             fetch
-            for fetch in self.fetches.get(partition, ())
-            if fetch.is_waiting
-            or fetch.at_ms >= called_ms
-            or self._working_until_ms.get((fetch.client_id, partition.topic), -inf) >= called_ms
-        ]
+            for fetch in self._fetches.get(partition, ())
+            if fetch.is_waiting or fetch.at_ms >= called_ms or self._working_until_ms(fetch.connection) >= called_ms
+        )
+
+    def _working_until_ms(self, connection: ClientConnection) -> float:
+        """Return the steady time until which the consumer of a connection may have worked through fetched records.
+
+        Meanwhile it may fetch from no broker. One that was cancelled amid these records looks the same.
+        """
+        return max(self._ends_of_work_ms.get(each, -inf) for each in _clients_behind(connection))
 
     @cached_property
-    def _working_until_ms(self) -> dict[tuple[str, str], float]:
-        """By client id and topic, the steady time until which a consumer may have worked through fetched records.
-
-        Meanwhile it may fetch none of its topics. One that was cancelled amid these records looks the same.
-        """
-        working: dict[tuple[str, str], float] = {}
-        topics_by_connection: defaultdict[tuple[int, str], set[str]] = defaultdict(set)
-        for fetch in chain(*self.fetches.values()):
-            key = fetch.client_id, fetch.partition.topic
-            working[key] = max(self._end_of_work_ms(fetch), working.get(key, -inf))
-            topics_by_connection[fetch.connection, fetch.client_id].add(fetch.partition.topic)
-        consumers = [(client_id, topics) for (_, client_id), topics in topics_by_connection.items()]
-        consumers += [(each.client_id, {topic for topic, _ in each.partitions}) for each in self._connected_members]
-        for client_id, topics in consumers:
-            keys = [(client_id, topic) for topic in topics]
-            working |= dict.fromkeys(keys, max((working.get(key, -inf) for key in keys), default=-inf))
-        return working
+    def _ends_of_work_ms(self) -> dict[object, float]:
+        ends: dict[object, float] = {}
+        for fetch in chain(*self._fetches.values()):
+            for client in _clients_behind(fetch.connection) if fetch.delivery else ():
+                ends[client] = max(self._end_of_work_ms(fetch), ends.get(client, -inf))
+        return ends
 
     def _end_of_work_ms(self, fetch: PartitionFetch) -> float:
         """Return until when a consumer may have worked on the records of one partition; infinity if it still may."""
         delivery = fetch.delivery
-        if delivery is None or self._brokers.hosting.clock.unadvanced_monotonic_ms() < delivery.at_ms + NEXT_FETCH_MS:
+        if delivery is None or self._now_ms < delivery.at_ms + NEXT_FETCH_MS:
             return -inf
-        members = {
-            name: member
-            for (name, _), member in self.history.subscribers_of(fetch.partition.topic).items()
-            if member.client_id == fetch.client_id
-        }
-        if any(self._committed_offset(name, fetch.partition) < delivery.end_offset for name in members):
+        members = [
+            each
+            for each in fetch.connection.owners.values()
+            if each.member_id and not fetch.connection.is_share_consumer
+        ]
+        if any(self._committed_offset(each.group, fetch.partition) < delivery.end_offset for each in members):
             return inf
         if delivery.has_fetched_again:
             return -inf
         if not members:  # a test often leaves its own consumer open after it has read one record
             return inf if delivery.end_offset - delivery.first_offset > 1 else -inf
         # A member has either finished its records, or commits before it handles them.
-        return max(member.last_seen_ms for member in members.values())
+        return max(each.last_seen_ms for each in members)
 
     def _committed_offset(self, name: str, partition: TopicPartition) -> Offset:
         if name not in self._committed:
@@ -281,32 +292,19 @@ class KnownClients:
         return self._committed[name].get(partition, 0)
 
     @cached_property
-    def fetches(self) -> Mapping[TopicPartition, list[PartitionFetch]]:
+    def _fetches(self) -> Mapping[TopicPartition, list[PartitionFetch]]:
         """The last fetch of each partition on each open connection."""
         image = self._view.commits.newest_image()
         fetches = defaultdict(list)
-        for node in self._view.nodes.values():
-            for fetch in () if image is None else node.broker.clients.last_fetches(image):
-                if self.is_open(fetch.connection):
+        for connection in self.history.open_connections():
+            if image is not None and connection.fetch_times and self.records[connection.id].state != "closed":
+                for fetch in connection.last_fetches(image.topic_names):
                     fetches[fetch.partition].append(fetch)
         return fetches
 
     @cached_property
-    def _reading_members(self) -> Counter[tuple[str, TopicPartition]]:
-        """The number of connected members with a client id that have a partition, over all groups."""
-        return Counter(
-            (member.client_id, partition) for member in self._connected_members for partition in member.partitions
-        )
-
-    @cached_property
-    def _connected_members(self) -> list[GroupMember]:
-        members = []
-        for broker, node in self._view.nodes.items():
-            groups = node.broker.groups
-            for name in groups.connected.group_ids():
-                if self._view.leader(OFFSETS_TOPIC, groups.partition_for(name)) == broker:
-                    members += self.members_with(Presence.CONNECTED, read_group(self._groups, name, offsets=False))
-        return members
+    def _now_ms(self) -> int:
+        return self._brokers.hosting.clock.unadvanced_monotonic_ms()
 
     # --- connections -------------------------------------------------------------------------
 
@@ -321,3 +319,8 @@ class KnownClients:
         for record in self.records.values():
             records[record.client_id].append(record)
         return records
+
+
+def _clients_behind(connection: ClientConnection) -> Iterable[object]:
+    """Return the possible consumers of a connection. Without a group, only the client id links it to others."""
+    return connection.owners.values() or (connection.client_id,)

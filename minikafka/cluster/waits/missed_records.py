@@ -36,8 +36,9 @@ class MissedRecords:
         Raises:
             KafkaError: GROUP_ID_NOT_FOUND; COORDINATOR_NOT_AVAILABLE or LEADER_NOT_AVAILABLE while the group or one
                 of its partitions has no running broker. `wait_until` retries after the last two.
-            RuntimeError: another consumer with the group's `client.id` leaves the answer open, or the group has left
-                more than 1,000 gaps in one partition.
+            RuntimeError: another consumer with the group's `client.id` leaves the answer open; the group has left more
+                than 1,000 gaps in one partition; or 1,000 other groups have been used since this one, so that the
+                cluster has dropped its history.
             ValueError: it is a share group, which commits no offsets.
         """
         misses = find_misses_of_existing_group(self._brokers, self._waits, group)

@@ -173,7 +173,8 @@ class Waits:
 
         The wait fails if the group has missed records; see `missed_records`. It excuses a reset, a seek and
         DeleteRecords. It also excuses the records before the group's first start with `auto.offset.reset=latest`,
-        once the group has consumed any record. A gap that a shared client id leaves uncertain does not fail it.
+        once the group has consumed any record. If a shared client id leaves it open which connection is the group's,
+        the wait returns as soon as it is over for any of them.
 
         A group reads the topics in which it has an offset, and those that its members subscribe to. The
         topics of a member that has left or died still count, unless a later member subscribes to at least
@@ -183,8 +184,7 @@ class Waits:
         that chooses its own offsets is known from its first commit on, by what its client id fetches in
         the topics of the group's offsets.
 
-        A group that only uses `assign()` does not exist until its first commit. If another reader of the topic
-        has the group's client id, a skipped partition may need a commit.
+        A group that only uses `assign()` does not exist until its first commit.
 
         Args:
             name: the group id.
@@ -195,6 +195,7 @@ class Waits:
 
         Raises:
             TimeoutError: the message names the partitions that are left, or the missed records and their cause.
+            RuntimeError: the cluster has dropped the group's history, because 1,000 other groups have been used since.
             ValueError: it is a share group, which commits no offsets; or `topics` is empty.
         """
         from minikafka.cluster.waits.consumption import Consumption

@@ -107,12 +107,27 @@ async def test_groups_that_share_a_client_id_and_begin_in_turn_get_their_own_off
 
 
 @simulated
-async def test_no_offset_is_claimed_for_groups_that_share_a_client_id_and_begin_together(s):
+async def test_groups_that_share_a_client_id_and_begin_together_get_their_own_offsets(s):
     await s.cluster.produce("orders", b"x")
     consumers = [consumer(s, "early", auto_offset_reset="earliest"), consumer(s, "late")]
+    await asyncio.gather(*(each.start() for each in consumers))
+    await s.sleep(2)
+    for group, offset in (("early", 0), ("late", 1)):
+        assert line(s, f"group {group} began").startswith(f"group {group} began to read orders-0 at offset {offset}:")
+        assert f"of group {group} (connected): fetched orders-0 from offset {offset}" in s.cluster.summary()
+    await asyncio.gather(*(each.stop() for each in consumers))
+
+
+@simulated
+async def test_no_offset_is_claimed_while_it_is_open_whose_connection_has_begun_there(s):
+    await s.cluster.produce("orders", b"x")
+    consumers = [
+        consumer(s, group, auto_offset_reset=reset, enable_auto_commit=False)
+        for group, reset in (("early", "earliest"), ("late", "latest"))
+    ]
     with s.cluster.faults.add(FaultRule(api="ListOffsets", error="LEADER_NOT_AVAILABLE")):
         await asyncio.gather(*(each.start() for each in consumers))
-        await s.sleep(2)
+        await s.sleep(3)
     await s.sleep(2)
     for group in ("early", "late"):
         assert line(s, f"group {group} began") == f"group {group} began to read orders-0: it had no committed offset"
@@ -121,15 +136,14 @@ async def test_no_offset_is_claimed_for_groups_that_share_a_client_id_and_begin_
 
 
 @simulated
-async def test_summary_denies_no_request_that_it_has_forgotten(s):
+async def test_summary_does_not_depend_on_the_log_of_requests(s):
     assert line(s, "no client") == "no client has connected"
     async with AIOKafkaProducer(bootstrap_servers=s.cluster.bootstrap_servers, client_id="app") as producer:
         assert line(s, "client app").endswith("(connected): completed no Produce or Fetch")
         await producer.send_and_wait("orders", b"x")
         assert "(connected): sent 1 Produce request for orders\n" in s.cluster.summary() + "\n"
         s.cluster.requests.clear()
-        assert "(connected): its earlier requests are not known" in s.cluster.summary()
-        assert "completed no" not in s.cluster.summary()
+        assert "(connected): sent 1 Produce request for orders\n" in s.cluster.summary() + "\n"
 
 
 @simulated

@@ -4,6 +4,7 @@ import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 
 from minikafka import KafkaError, sim
+from minikafka.broker.clients.group_ledger import GROUPS_MAX
 from minikafka.cluster.internals import admin_of
 from minikafka.core.base import ids
 
@@ -175,18 +176,60 @@ async def test_aborted_commit_confirms_nothing_and_markers_are_no_records(s):
 
 
 @simulated
-async def test_namesake_leaves_the_answer_open_but_never_fails_the_wait(s):
-    default = {"client_id": "rdkafka"}
-    await s.cluster.produce("orders", ["old"] * 3)
-    async with consumer(s, "orders", **default) as service:
-        await s.cluster.wait_for_group("billing")
-        async with consumer(s, "orders", group_id=None, auto_offset_reset="earliest", **default) as reader:
-            await reader.getone()
-            await s.cluster.produce("orders", "new")
-            await consume(service)
-    with pytest.raises(RuntimeError, match=r"orders-0 \(offsets 0 to 2\).*'rdkafka'.*client\.id"):
-        s.missed_records("billing")
+async def test_commit_beyond_the_end_of_the_log_is_no_deliberate_seek(s):
+    await s.cluster.produce("orders", "one")
+    async with consumer(s, "orders", auto_offset_reset="earliest") as service:
+        await service.getone()
+        await service.commit({FIRST: await service.position(FIRST) + 1})
     await s.cluster.wait_consumed("billing", 0)
+    await s.cluster.produce("orders", "two")
+    assert missed(s) == [(1, 2, "beyond-end", False)]
+    with pytest.raises(TimeoutError, match=r"beyond the end of the log.*Commit the offset of the last record plus one"):
+        await s.cluster.wait_consumed("billing", 0)
+
+
+@simulated
+async def test_reset_without_a_refused_fetch_is_out_of_range(s):
+    """Sarama and kafka-go compare their offset with the edges of the log."""
+    await commit_two_of_five(s)
+    await delete_records(s, 3)
+    async with consumer(s) as service:
+        service.assign([FIRST])
+        service.pause(FIRST)
+        assert await service.committed(FIRST) == 2
+        service.seek(FIRST, (await service.end_offsets([FIRST]))[FIRST])
+        service.resume(FIRST)
+        await s.cluster.produce("orders", "new")
+        await consume(service)
+    assert missed(s) == [(2, 3, "delete-records", True), (3, 5, "out-of-range", True)]
+
+
+@simulated
+async def test_offset_that_a_client_drops_before_its_reset_has_not_expired(s):
+    """kafkajs commits -1 if its offset is out of range, and asks again."""
+    await commit_two_of_five(s)
+    await delete_records(s, 3)
+    await admin_of(s.cluster, 5).commit_offsets("billing", {ids.TopicPartition(*FIRST): -1})
+    await resume(s)
+    assert missed(s) == [(2, 3, "delete-records", True), (3, 5, "out-of-range", True)]
+
+
+@simulated
+async def test_group_whose_history_was_dropped_gets_no_answer(s):
+    await commit_two_of_five(s)
+    await delete_records(s, 5)
+    await s.sleep(1)
+    for number in range(GROUPS_MAX):
+        await admin_of(s.cluster, 5).commit_offsets(f"run-{number}", {ids.TopicPartition(*FIRST): 5})
+    with pytest.raises(RuntimeError, match="keeps the history of 1,000 groups, and has dropped this one's"):
+        s.missed_records("billing")
+    await resume(s)
+    with pytest.raises(RuntimeError, match=r"has dropped this one's.*allow_missed=True"):
+        await s.cluster.wait_consumed("billing", 0)
+    await s.cluster.wait_consumed("billing", 0, allow_missed=True)
+    await admin_of(s.cluster, 5).delete_group("billing")
+    await resume(s)
+    assert missed(s) == [(5, 6, "latest", False)]
 
 
 @simulated

@@ -237,7 +237,9 @@ async def test_report_says_how_long_a_rebalance_waits_for_a_killed_member(s):
     await s.sleep(5)
     (waiting,) = lines(s, "the rebalance waits for")
     found = re.search(r"\((\w+)\), which is disconnected and holds orders-0; it is removed in (\d+) s", waiting)
-    assert lines(s, rf"member {found[1]} of group billing \(disconnected\): committed orders-0 at offset 1$")
+    assert lines(
+        s, rf"member {found[1]} of group billing \(disconnected\): fetched .*; committed orders-0 at offset 1$"
+    )
     assert len(lines(s, r"member \w+ of group billing \(connected\)")) == 1
     await s.sleep(int(found[2]) - 1.1)
     assert len(s.cluster.group("billing").members) == 2
@@ -258,7 +260,7 @@ async def test_fetch_counts_although_its_client_or_its_broker_ends_before_the_re
         await s.sleep(0.01)
         assert lines(s, f"group {host} began to read orders-0")
     assert not s.cluster.requests.filter(api="Fetch")
-    assert len(lines(s, r"\(disconnected.*fetched orders-0 from offset 1, which was the end of the log")) == 2
+    assert len(lines(s, r"member \w+ of group .*fetched orders-0 from offset 1, which was the end of the log")) == 2
 
 
 @simulated
@@ -318,7 +320,10 @@ async def test_report_names_the_settings_in_which_consumers_differ_from_what_the
     async with consumer(s, group_id="manual", auto_offset_reset="earliest") as manual:
         manual.assign([TopicPartition("refunds", 0)])
         await manual.getone()
-        assert lines(s, "fetched refunds-0 from offset 0 with read_uncommitted, which includes open and aborted")
+        assert lines(
+            s,
+            r"fetched refunds-0 from offset 0 \(now at offset 2\) with read_uncommitted, which includes open and aborted",
+        )
         assert lines(s, r"^group manual was not joined, but used with assign\(\) to read refunds-0 at offset 0")
     await serve_one_order(s)
     assert not lines(s, "orders-0 .*read_uncommitted")
@@ -351,7 +356,7 @@ async def test_report_counts_the_connected_clients_that_it_leaves_out(s):
 @pytest.mark.parametrize(
     ("owner", "name", "left"),
     [
-        (explanation, "find_group_starts", ["orders-0: leader", "group billing: Stable", "latest events"]),
+        (explanation, "latest_starts", ["orders-0: leader", "group billing: Stable", "latest events"]),
         (explanation, "merge_events", ["orders-0: leader", "of group billing (connected)"]),
         (member_report.MemberReport, "lines", ["of group billing (connected)", "latest events"]),
     ],

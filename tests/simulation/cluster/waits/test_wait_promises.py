@@ -23,7 +23,7 @@ SEED_THAT_FINDS = {
     "nothing-need-be-consumed": 112,
     "committed-skip-counts": 58,
     "first-start-is-not-excused": 27,
-    "one-fetch-too-many": 0,
+    "own-fetch-does-not-count": 0,
     "skip-is-silent": 112,
     "start-overrules-a-reset": 34,
     "own-reader-adds-its-topic": 8,

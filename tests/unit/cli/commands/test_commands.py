@@ -57,7 +57,7 @@ def test_up_is_ready_before_it_loads_the_code_for_groups(tmp_path: Path) -> None
     assert done.stderr.startswith("bootstrap.servers=")
     later = (
         "core.groups.group_coordinator",
-        "broker.reads.read_ledger",
+        "broker.clients.group_ledger",
         "cluster.reports.summary",
         "harness.passwords",
     )

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from dataclasses import dataclass
+from math import inf
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.core.base.ids import LeaderEpoch, Offset
@@ -16,7 +18,7 @@ if TYPE_CHECKING:
 
 RANGES_MAX = 1_000
 """A set with more ranges forgets the lower half of them."""
-_READ_BYTES = 1 << 20
+_READ_BYTES = 256 << 10
 
 Piece: TypeAlias = tuple[Offset, Offset, LeaderEpoch]
 """The first offset, the exclusive end, and the epoch of consecutive records."""
@@ -88,13 +90,32 @@ def offsets_in_log(log: PartitionLog, start: Offset, end: Offset) -> RecordSet:
     )
 
 
-def readable_records(log: PartitionLog, start: Offset, end: Offset) -> Iterator[Piece]:
+@dataclass
+class ReadBudget:
+    """Limits what a report reads. Once it is used up, the rest of a range counts as records.
+
+    Attributes:
+        is_exact: False once that has happened.
+    """
+
+    left_bytes: float = inf
+    is_exact: bool = True
+
+
+def readable_records(
+    log: PartitionLog, start: Offset, end: Offset, budget: ReadBudget | None = None
+) -> Iterator[Piece]:
     """Yield the records in a range that any consumer would get, without markers and aborted records."""
     from minikafka.core.records.record_parser import decode_records
 
     transactions = log.producers.transactions
     first = stop = epoch = 0
     for batch in _undamaged_batches(log, start, end):
+        if budget is not None:
+            if budget.left_bytes <= 0 and first < stop:
+                budget.is_exact, stop = False, end
+                break
+            budget.left_bytes -= batch.size
         if batch.is_control or not batch.record_count:
             continue
         if batch.is_transactional and transactions.is_aborted(batch.producer_id, batch.base_offset):

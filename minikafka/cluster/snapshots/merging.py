@@ -6,19 +6,19 @@ So the changes of one fixture can stay while the earlier ones of a test or of an
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.cluster.snapshots.restored_logs import append_later_batches
 from minikafka.cluster.snapshots.saved_cluster import SavedCluster, changed_partitions, have_same_acls
 from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.base.mappings import apply_changes, apply_to_items, changed_keys, with_keys_from
 from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
 from minikafka.core.metadata.image_parts import MetadataContent
-from minikafka.pytest_plugin.arrangement import Arrangement
 
 _CUMULATIVE_TOPICS = (TRANSACTIONS_TOPIC, "_schemas")
 """Their later records can depend on earlier ones, so none is left out."""
@@ -40,8 +40,8 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
     base, after = copy_snapshot(base), copy_snapshot(after)
     still_running = {broker: marks for broker, marks in after.marks.items() if broker in before.marks}
     topics = {partition.topic for partition in changed_partitions(before.marks, still_running)}
-    topics.update(_changed_keys(before.image.topics, after.image.topics))
-    resources = _changed_keys(before.image.configs, after.image.configs)
+    topics.update(changed_keys(before.image.topics, after.image.topics))
+    resources = changed_keys(before.image.configs, after.image.configs)
     topics.update(name for kind, name in resources if kind == TOPIC_RESOURCE)
     for name in sorted(topics):
         count = max(
@@ -52,12 +52,13 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
     marks = {}
     for broker, old in base.marks.items():
         new = after.marks.get(broker, {})
-        marks[broker] = _copy_with_keys_from(old, new, {each for each in old | new if each.topic in topics})
-    members = _changed_keys(before.members, after.members)
-    with_losses = [partition for partition in {**base.losses, **after.losses} if partition.topic in topics]
-    with_facts = [partition for partition in {**base.replay, **after.replay} if partition.topic in topics]
+        marks[broker] = with_keys_from(old, new, {each for each in old | new if each.topic in topics})
+    ledgers = {
+        ledger: ledger.merge(saved, before.ledgers[ledger], after.ledgers[ledger], topics)
+        for ledger, saved in base.ledgers.items()
+    }
     configured = base if before.given == after.given else after
-    running = tuple(sorted(_apply_to_items(base.running, before.running, after.running)))
+    running = tuple(sorted(apply_to_items(base.running, before.running, after.running)))
     advanced_by_ms = base.disks.advanced_by_ms + after.disks.advanced_by_ms - before.disks.advanced_by_ms
     return replace(
         base,
@@ -66,9 +67,8 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         disks=replace(base.disks, advanced_by_ms=advanced_by_ms),
         marks=marks,
         image=_apply_image_difference(base.image, before.image, after.image, topics),
-        members=_copy_with_keys_from(base.members, after.members, members),
-        losses=_copy_with_keys_from(base.losses, after.losses, with_losses),
-        replay=_copy_with_keys_from(base.replay, after.replay, with_facts),
+        members=apply_changes(base.members, before.members, after.members),
+        ledgers=ledgers,
         given=configured.given,
         configs=configured.configs,
     )
@@ -117,25 +117,6 @@ def _longest_replica(saved: SavedCluster, partition: TopicPartition, topic_id: T
     return longest
 
 
-def apply_arrangement_difference(base: Arrangement, before: Arrangement, after: Arrangement) -> Arrangement:
-    """Return `base` with the changes from `before` to `after`."""
-    fields = asdict(base)
-    for name, original in fields.items():
-        old, new = getattr(before, name), getattr(after, name)
-        if isinstance(new, tuple):
-            fields[name] = _apply_to_items(original, old, new)
-        elif isinstance(new, dict) and name != "registry_users":
-            fields[name] = _copy_with_keys_from(original, new, _changed_keys(old, new))
-        elif old != new:
-            fields[name] = new
-    return Arrangement(**fields)
-
-
-def _apply_to_items(original: tuple[Any, ...], old: tuple[Any, ...], new: tuple[Any, ...]) -> tuple[Any, ...]:
-    kept = [item for item in original if item in new or item not in old]
-    return (*kept, *(item for item in new if item not in old and item not in kept))
-
-
 def _apply_image_difference(
     base: MetadataImage, before: MetadataImage, after: MetadataImage, topics: Collection[str]
 ) -> MetadataImage:
@@ -143,19 +124,9 @@ def _apply_image_difference(
     for name in MetadataContent.__struct_fields__:
         original, old, new = (getattr(image, name) for image in (base, before, after))
         if isinstance(new, Mapping):
-            fields[name] = _copy_with_keys_from(original, new, _changed_keys(old, new))
-    fields["topics"] = _copy_with_keys_from(base.topics, after.topics, topics)
+            fields[name] = apply_changes(original, old, new)
+    fields["topics"] = with_keys_from(base.topics, after.topics, topics)
     fields["topic_names"] = {topic.topic_id: name for name, topic in fields["topics"].items()}
     resources = [(TOPIC_RESOURCE, name) for name in topics]
-    fields["configs"] = _copy_with_keys_from(fields["configs"], after.configs, resources)
+    fields["configs"] = with_keys_from(fields["configs"], after.configs, resources)
     return replace(base, **fields, acls=base.acls if have_same_acls(before, after) else after.acls)
-
-
-def _changed_keys(old: Mapping[Any, Any], new: Mapping[Any, Any]) -> list[Any]:
-    return [key for key in {**old, **new} if old.get(key) != new.get(key)]
-
-
-def _copy_with_keys_from(original: Mapping[Any, Any], new: Mapping[Any, Any], keys: Collection[Any]) -> dict[Any, Any]:
-    """Return a copy of `original` in which these keys are as in `new`, or absent as there."""
-    kept = {key: value for key, value in original.items() if key not in keys}
-    return kept | {key: value for key, value in new.items() if key in keys}

@@ -1,0 +1,109 @@
+"""Reports the fetches of consumers to the history of clients. Unbroken reading only moves the end of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, put_newest
+from minikafka.broker.context import RequestContext
+from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
+from minikafka.broker.fetch.fetch_sessions import TargetKey
+from minikafka.broker.fetch.fetch_targets import FetchTarget
+from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
+from minikafka.broker.partition import Partition
+from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
+from minikafka.core.wire.fetch import FetchRequest, FetchResponse
+
+# After these errors, the next record does not reach the consumer at the offset that it asked for.
+_REFUSED_POSITION = (
+    ErrorCode.OFFSET_OUT_OF_RANGE,
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    ErrorCode.UNKNOWN_TOPIC_ID,
+    ErrorCode.INCONSISTENT_TOPIC_ID,
+)
+
+
+def record_fetch(
+    request: FetchRequest,
+    context: RequestContext,
+    partitions: Mapping[TargetKey, object],
+    targets: Mapping[TargetKey, FetchTarget],
+    idle: IdlePartitionCache | None,
+) -> ClientConnection | None:
+    """Record which partitions a consumer reads and from which offsets, and return its connection."""
+    replicas = context.broker.replicas
+    reader = replicas.clients.connection(context.connection_record_id, context.client_id)
+    if reader is None:
+        return None
+    reader.is_read_committed = request.isolation_level == READ_COMMITTED
+    # Equal to `unadvanced_monotonic_ms` at the arrival of the request, without reading the clock again.
+    reader.on_fetch(partitions, context.received_ms - replicas.clock.advanced_by_ms)
+    readings = reader.readings
+    for key, target in targets.items():
+        reading = readings.get(key)
+        is_new_run = reading is None or reading.end != target.fetch_offset
+        if is_new_run and (replica := _readable_replica(replicas, target)) is not None:
+            replicas.clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
+    for each in () if idle is None else idle.entered:
+        key, offset = (each.topic, each.request.index), each.request.fetch_offset
+        reading = readings.get(key)
+        if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
+            replicas.clients.fetches.on_fetch(reader, key, offset, each.partition)
+    return reader
+
+
+def _readable_replica(replicas: ReplicaManager, target: FetchTarget) -> Partition | None:
+    """Return the replica that a target names. `target.partition` is None if a follower serves it (KIP-392)."""
+    replica = None if target.topic is None or target.refused else replicas.partition((target.topic, target.index))
+    return replica if replica is not None and target.topic_id in (None, replica.topic_id) else None
+
+
+def record_delivery(
+    replicas: ReplicaManager,
+    reader: ClientConnection | None,
+    key: TargetKey,
+    target: FetchTarget,
+    batches: Sequence[Batch],
+) -> None:
+    """Record which records a consumer is sent. A fetch can outlast its consumer, which then gets none."""
+    if reader is None or reader.socket is None or reader.socket.client_has_left:
+        return
+    records_end = reader.on_delivery(key, batches, replicas.clock.unadvanced_monotonic_ms())
+    replica = target.partition or _readable_replica(replicas, target)
+    if replica is None:
+        return
+    reading = reader.readings.get(key)
+    if reading is None or reading.end != target.fetch_offset or reading.topic_id is not replica.topic_id:
+        reading = replicas.clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
+        if reading is None:
+            return
+    if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:
+        reading.end = batches[-1].last_offset + 1
+    else:
+        replicas.clients.fetches.on_sent(reading, batches)
+    if records_end:
+        reading.records_end = records_end
+
+
+def record_refusals(
+    context: RequestContext, reader: ClientConnection, targets: Mapping[TargetKey, FetchTarget], response: FetchResponse
+) -> None:
+    """Record the partitions in which a fetch proves no position."""
+    names = context.broker.image.topic_names
+    for topic in response.topics:
+        name = topic.name or (topic.topic_id and names.get(topic.topic_id))
+        for partition in (each for each in topic.partitions if each.error_code in _REFUSED_POSITION):
+            # A fetch is recorded under the topic's name or its id.
+            for key in ((name, partition.index), (topic.topic_id, partition.index)):
+                if key in reader.fetch_times:
+                    reader.fetch_times[key] = NO_POSITION
+                if name and partition.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
+                    put_newest(reader.out_of_range, TopicPartition(name, partition.index), None)
+                    if key in targets:
+                        put_newest(
+                            reader.refused_offsets, TopicPartition(name, partition.index), targets[key].fetch_offset
+                        )

@@ -1,0 +1,19 @@
+"""All that a cluster remembers about its clients, for waits, missed records and reports.
+
+The brokers of a cluster share one `ClientHistory`, and give it each fact once. It answers two questions:
+
+- Whose connection is this? A Fetch names no group, so `ownership.py` decides that, and nothing else does.
+- What has a group confirmed? A record is consumed if it was sent to the group, and a commit has then passed it.
+  While the first question is open, `group_progress.py` follows each possible answer in a trail of its own.
+
+The only decision of a broker that depends on the history is the short wait in OffsetFetch. Design notes 0037 and 0041
+explain the rules.
+
+    history.py                the owner, which receives the facts; start here
+    fetch_follower.py         what it does with a fetch
+    commit_follower.py        what it does with a commit
+    connections.py            what one connection has done, and the consumers behind connections
+    whose connection?         claims.py, claim_table.py, ownership.py
+    what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, record_sets.py
+    coordinator_watcher.py    lets a service find its own clients
+"""

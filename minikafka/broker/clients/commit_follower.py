@@ -1,0 +1,192 @@
+"""Finds out who has made a commit, and lets it settle which connections are the group's."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, NamedTuple
+
+from minikafka.broker.clients.connections import (
+    ClientConnection,
+    Consumer,
+    Reading,
+)
+from minikafka.broker.clients.group_history import GroupHistory
+from minikafka.broker.clients.group_ledger import GroupLedger
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.trail import Move, Trail
+from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
+
+if TYPE_CHECKING:
+    from minikafka.core.metadata.image_parts import TopicImage
+
+
+class Commit(NamedTuple):
+    """An offset that a coordinator has accepted.
+
+    Args:
+        connection: None for an in-process call.
+        consumer: the member if it names one, and otherwise the client on `connection`.
+        is_members: True if it names a member.
+        producer_id: None outside a transaction.
+    """
+
+    partition: TopicPartition
+    offset: Offset
+    connection: ClientConnection | None
+    consumer: Consumer | None
+    is_members: bool
+    producer_id: ProducerId | None
+
+
+class CommitFollower:
+    """Follows the commits of groups.
+
+    Args:
+        log_end: returns the end of a partition's log; None without a running replica.
+    """
+
+    def __init__(self, ledger: GroupLedger, log_end: Callable[[TopicPartition], Offset | None]) -> None:
+        self._ledger = ledger
+        self._log_end = log_end
+
+    def on_commit(self, group: GroupHistory, topic: TopicImage, commit: Commit, now_ms: int) -> None:
+        """Follow a commit, and let it settle which connections are the group's."""
+        progress = self._ledger.progress(group, topic.topic_id, commit.partition, topic)
+        progress.catch_up(ends_steady=True)
+        progress.is_committed_in_transaction = commit.producer_id is not None
+        move = Move(commit.offset, topic.partitions[commit.partition.partition].leader_epoch)
+        if commit.offset < 0:
+            progress.has_dropped_offset = True
+        elif commit.connection is None or commit.consumer is None:
+            progress.reset(move, now_ms)
+            for trail in progress.trails if commit.is_members or commit.producer_id is not None else ():
+                trail.known_from = max(trail.known_from, commit.offset)  # its fetches were not seen
+        elif self._explain_commit(group, progress, topic.topic_id, commit, move, now_ms):
+            progress.commit(commit.offset, commit.producer_id, commit.connection)
+            self._ledger.on_committed(progress, commit.producer_id)
+        else:
+            progress.reset(move, now_ms)
+            self._ledger.on_committed(progress, None)
+
+    def _explain_commit(
+        self, group: GroupHistory, progress: GroupProgress, topic_id: TopicId, commit: Commit, move: Move, now_ms: int
+    ) -> bool:
+        """Find the trails that explain a commit, or else its reason. Return False if a tool has made it."""
+        consumer = commit.consumer
+        assert consumer is not None
+        is_known = commit.is_members or commit.producer_id is not None or bool(consumer.readers)
+
+        def may_commit(reading: Reading) -> bool:
+            if commit.producer_id is not None and not commit.is_members:
+                return True  # a producer has a client id of its own
+            return reading.connection.client_id == consumer.client_id and (is_known or not reading.connection.has_left)
+
+        def find_explaining() -> list[Trail]:
+            return [
+                each
+                for each in progress.trails
+                if each.explains(move.offset) and each.reading and may_commit(each.reading)
+            ]
+
+        possible = self._ledger.trails_of(progress)
+        starting = self._explain_commit_of_start(progress, topic_id, consumer, move)
+        explaining = [each for each in find_explaining() if each in possible]
+        if not starting and not any(each.is_running for each in explaining):
+            may_take_over = commit.is_members and not explaining and not any(each.is_running for each in possible)
+            readings = [
+                each
+                for each in self._ledger.reads(topic_id, commit.partition.partition).unproven
+                | dict.fromkeys(consumer.readings_of(commit.partition))
+                if each.topic_id == topic_id
+                and may_commit(each)
+                and not any(each in trail.cursors for trail in possible)
+                if not each.connection.owners
+                or group.name in each.connection.owners
+                or (may_take_over and not each.connection.is_proven)
+            ]
+            if self._adopt(progress, consumer, readings, move, now_ms, may_be_closed=is_known and not explaining):
+                possible = progress.possible_trails()
+                explaining = [each for each in find_explaining() if each in possible]
+        if not (
+            is_known
+            or starting
+            or explaining
+            or any(each.is_running and each.reading and may_commit(each.reading) for each in possible)
+        ):
+            return False
+        if explaining and move.offset != progress.committed:
+            self._settle(progress, [each for each in possible if each in explaining or each in starting])
+        if unexplained := [each for each in progress.trails if not each.explains(move.offset) and each not in starting]:
+            log_end = self._log_end(commit.partition)
+            for trail in unexplained:
+                trail.explain_commit(move, progress.past, log_end)
+        return True
+
+    def _explain_commit_of_start(
+        self, progress: GroupProgress, topic_id: TopicId, consumer: Consumer, move: Move
+    ) -> list[Trail]:
+        """Return the trails in which a consumer has begun at the end, and commits that before it fetches."""
+        claim = progress.asked
+        if claim is None or claim.question is None or claim.question.offset is not None or claim.holders():
+            return []
+        found_ms = self._ledger.found_edge_ms(consumer.connection, topic_id, progress.partition, "latest", move.offset)
+        if found_ms < claim.at_ms or claim.consumer.client_id != consumer.client_id:
+            return []
+        if not (consumer.member_id or consumer.readers or consumer.commits):
+            return []  # a tool that resets a group to the end sends the same requests
+        trails = [each for each in progress.trails if each.claim is not claim]
+        for trail in trails:
+            trail.explain_start(move._replace(found_end_ms=found_ms), progress.past)
+            trail.pending = []
+        return trails
+
+    def _adopt(
+        self,
+        progress: GroupProgress,
+        consumer: Consumer,
+        readings: list[Reading],
+        move: Move,
+        now_ms: int,
+        *,
+        may_be_closed: bool,
+    ) -> bool:
+        """Follow the readings of a consumer that chooses its own offsets, if any explains its commit."""
+        fitting = [each for each in readings if any(start < move.offset <= end for start, end, _ in each.sent())]
+        running = [each for each in fitting if each.connection.is_open]
+        if not (running or (fitting and may_be_closed)):
+            return False
+        latest = max(running or fitting, key=lambda each: (each.last_fetch_ms, each.began_ms)).connection
+        namesakes = [each for each in readings if each.connection.client_id == latest.client_id]
+        chosen = [each for each in running if each in namesakes and each.connection.broker == latest.broker]
+        chosen = chosen or [each for each in fitting if each.connection is latest]
+        if consumer.client_id != latest.client_id:  # the producer of a transaction stands for an unknown consumer
+            consumer = latest.owners.get(consumer.group) or Consumer(consumer.group, latest, now_ms)
+        others = (each.connection for each in namesakes if each not in chosen and not each.connection.owners)
+        former = {each for each in others if not each.is_open or each.broker != latest.broker}
+        progress.adopt(
+            self._ledger.ownership.adopt(consumer, chosen, now_ms),
+            [each for each in namesakes if each.connection in former],
+            move,
+        )
+        return True
+
+    def _settle(self, progress: GroupProgress, explaining: list[Trail]) -> None:
+        own, foreign = progress.settle(explaining)
+        for connection in own:
+            if (owner := connection.owners.get(progress.group)) is not None:
+                self._ledger.ownership.prove(connection, owner)
+        for connection in foreign:
+            self._ledger.ownership.exclude(connection, progress.group)
+
+    def on_returned(self, consumer: Consumer, partition: TopicPartition, topic: TopicImage, now_ms: int) -> None:
+        """Give a member the connections that it may have opened before it has found its coordinator again."""
+        readings = [
+            each
+            for each in self._ledger.reads(topic.topic_id, partition.partition).unproven
+            if each.connection.is_open and each.connection.consumer is None
+            if each.connection.client_id == consumer.client_id and consumer.group not in each.connection.owners
+        ]
+        if readings:
+            progress = self._ledger.progress(self._ledger.group(consumer.group), topic.topic_id, partition, topic)
+            move = Move(0, topic.partitions[partition.partition].leader_epoch)
+            progress.adopt(self._ledger.ownership.adopt(consumer, readings, now_ms), [], move)

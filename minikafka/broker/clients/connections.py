@@ -1,0 +1,323 @@
+"""What each connection of a client has done, and the consumers behind connections. Times are steady."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from math import inf
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
+
+from minikafka.broker.clients.record_sets import RANGES_MAX, RecordSet
+from minikafka.broker.net.connection import Connection
+from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicId, TopicPartition
+
+if TYPE_CHECKING:
+    from minikafka.core.base.deferred import Deferred
+    from minikafka.core.records.batch import Batch
+
+NO_POSITION = -1
+"""Takes the place of a fetch's time if the broker has refused its offset or its topic."""
+NAMES_MAX = 10_000
+"""A connection can outlive its topics, so each of its tables forgets the oldest entry at this size."""
+_RUNS_MAX = 100
+
+MemberKey: TypeAlias = tuple[str, str]
+"""A group id and a member id."""
+FetchKey: TypeAlias = tuple[Any, int]
+"""The name or the id of a topic, and the number of a partition."""
+LogEdge: TypeAlias = Literal["earliest", "latest"]
+
+
+class Run(NamedTuple):
+    """The records that a connection has got this many times after it went to `start`."""
+
+    start: Offset
+    end: Offset
+    times: int
+
+
+class Lookup(NamedTuple):
+    """An answer of ListOffsets."""
+
+    offset: Offset
+    at_ms: int
+
+
+@dataclass(slots=True)
+class Delivery:
+    """The records of a partition that a connection has got in one of its last two fetches of it.
+
+    Attributes:
+        has_fetched_again: the Java client sends the next fetch before it hands the records to the application.
+    """
+
+    at_ms: int
+    first_offset: Offset
+    end_offset: Offset
+    has_fetched_again: bool = False
+
+
+@dataclass(slots=True)
+class Membership:
+    """What a connection has done under one member id.
+
+    Attributes:
+        was_accepted: False if the coordinator is not known to have admitted the member.
+        leave_reason: None if it has not left; empty if it gave no reason (KIP-800).
+        has_returned: True if the connection has joined the group again after the member had left.
+    """
+
+    was_accepted: bool = False
+    leave_reason: str | None = None
+    has_returned: bool = False
+
+
+@dataclass(slots=True, eq=False)
+class Consumer:
+    """A client that uses a group: a member, a consumer with `assign()`, or a tool that reads or sets offsets.
+
+    Attributes:
+        connection: its latest connection to the coordinator.
+        member_id: empty if it has never joined.
+        is_assigned: True if its claims are those of its assignment.
+        reset_edge: where it went when it last had no valid offset, which shows its `auto.offset.reset`.
+        asked_ms: when it first asked for the committed offset of each partition.
+        first_commit_ms: None if it has not tried to commit.
+        commits: the offsets that it has committed outside transactions.
+        readers: the connections that fetch for it, or may do so.
+    """
+
+    group: str
+    connection: ClientConnection
+    first_seen_ms: int
+    last_seen_ms: int = 0
+    member_id: str = ""
+    has_left_group: bool = False
+    is_assigned: bool = False
+    reset_edge: LogEdge | None = None
+    asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
+    first_commit_ms: int | None = None
+    commits: dict[TopicPartition, Offset] = field(default_factory=dict)
+    readers: dict[ClientConnection, None] = field(default_factory=dict)
+
+    @property
+    def client_id(self) -> str:
+        """The client id of all its connections."""
+        return self.connection.client_id
+
+    @property
+    def is_member(self) -> bool:
+        """True if it has joined its group, has not left, and is connected to the coordinator."""
+        return bool(self.member_id) and not self.has_left_group and self.connection.is_open
+
+    @property
+    def is_connected(self) -> bool:
+        """True if any of its connections is open."""
+        return self.connection.is_open or any(each.is_open for each in self.readers if each.consumer is self)
+
+    @property
+    def is_gone(self) -> bool:
+        """True if it has disconnected by itself, and not because of a broker or a fault."""
+        return self.connection.has_left and not self.is_connected
+
+    def readings_of(self, partition: TopicPartition) -> list[Reading]:
+        """Return the readings of a partition on the connections that may be its own."""
+        return [each.partitions[partition] for each in self.readers if partition in each.partitions]
+
+
+@dataclass(slots=True, eq=False)
+class Reading:
+    """The fetches of one partition on one connection. A run is a series of them, each at the end of the last response.
+
+    Attributes:
+        first_offset: where it began.
+        origin, run_origin: the edge of the log, if the client had looked up that offset, or the start of this run.
+        start, end, epoch: the records of the current run. `end` is also the offset of the next fetch.
+        previous_end: the end of the run before.
+        records_end: the end of the last batch in this run that was no marker.
+        earlier: the records of former runs, from `known_from` on.
+        runs: the latest former runs that had records, by their start.
+    """
+
+    connection: ClientConnection
+    key: FetchKey
+    partition: TopicPartition
+    topic_id: TopicId
+    began_ms: int
+    first_offset: Offset
+    start: Offset
+    end: Offset
+    origin: LogEdge | None = None
+    run_origin: LogEdge | None = None
+    previous_end: Offset = -1
+    epoch: LeaderEpoch = NO_LEADER_EPOCH
+    records_end: Offset = 0
+    earlier: RecordSet = field(default_factory=RecordSet)
+    known_from: Offset = 0
+    runs: dict[Offset, Run] = field(default_factory=dict)
+    run_count: int = 0
+
+    @property
+    def last_fetch_ms(self) -> int:
+        """The time of the last fetch; `NO_POSITION` if the broker has refused it."""
+        return self.connection.fetch_times.get(self.key, NO_POSITION)
+
+    def sent(self) -> RecordSet:
+        """Return the records of all runs."""
+        return RecordSet((*self.earlier, (self.start, self.end, self.epoch)))
+
+    def all_runs(self) -> Iterator[Run]:
+        """Yield the latest runs that had records."""
+        yield from self.runs.values()
+        if self.start < self.records_end:
+            yield Run(self.start, self.records_end, 1)
+
+    def begin_run(self, offset: Offset) -> None:
+        """Fold the current run into the earlier ones."""
+        if self.start < self.records_end:
+            _, end, times = self.runs.get(self.start, (0, 0, 0))
+            put_newest(self.runs, self.start, Run(self.start, max(end, self.records_end), times + 1), _RUNS_MAX)
+        self.earlier.add(self.start, self.end, self.epoch)
+        self.previous_end = self.end
+        self.start = self.end = offset
+        self.records_end = 0
+        self.run_count += 1
+        if self.run_count % (RANGES_MAX // 4) == 0 and (first := self.earlier.offset_to_forget_below()):
+            self.earlier, self.known_from = self.earlier.between(first, inf), max(first, self.known_from)
+
+
+class PartitionFetch(NamedTuple):
+    """The last fetch of a partition on one connection.
+
+    Args:
+        at_ms: the time of the fetch, or `NO_POSITION`.
+        is_waiting: True if the broker has not responded yet.
+    """
+
+    connection: ClientConnection
+    partition: TopicPartition
+    at_ms: int
+    is_waiting: bool
+    delivery: Delivery | None
+
+
+@dataclass(slots=True, eq=False)
+class ClientConnection:
+    """One connection of a client, or all calls with one client id from within this process.
+
+    Attributes:
+        id: the id in `cluster.connections`; 0 within this process.
+        socket: None once it has ended, and within this process.
+        is_named: True once its first request has set `client_id`.
+        has_left: True if the client has ended it.
+        has_lost_broker: True if it has ended together with its broker.
+        last_exchanges: by API key, the last entry that it has added to the journal of requests.
+        consumers: by group, the clients that have used it to reach their coordinator.
+        owners: by group, the consumers for which it may fetch. Only `Ownership` changes this and the next three.
+        may_have_no_group: True if it may also fetch for none of `owners`.
+        is_proven: True if no later fact can change `owners`.
+        owned_since_ms: when it got its first owner.
+        readings, partitions: the same readings, by the key of their fetches and by their partition.
+        refused_offsets: the last offset of each partition that was out of range.
+        out_of_range: the partitions that it has not fetched since.
+    """
+
+    id: int
+    broker: int
+    socket: Connection | None
+    opened_ms: int
+    client_id: str = ""
+    is_named: bool = False
+    closed_ms: float = inf
+    has_left: bool = False
+    has_lost_broker: bool = False
+
+    last_exchanges: dict[int, tuple[Any, ...]] = field(default_factory=dict)
+    produce_count: int = 0
+    written_topics: dict[Any, None] = field(default_factory=dict)
+    described_topics: dict[str, None] = field(default_factory=dict)
+    transactional_id: str | None = None
+    memberships: dict[MemberKey, Membership] = field(default_factory=dict)
+    consumers: dict[str, Consumer] = field(default_factory=dict)
+
+    owners: dict[str, Consumer] = field(default_factory=dict)
+    may_have_no_group: bool = False
+    is_proven: bool = False
+    owned_since_ms: float = inf
+
+    first_fetch_ms: float = inf
+    last_fetch_ms: int = NO_POSITION
+    is_read_committed: bool = False
+    is_share_consumer: bool = False
+    waiting_fetch: Deferred[Any] | None = None
+    fetch_times: dict[Any, int] = field(default_factory=dict)
+    deliveries: dict[Any, Delivery] = field(default_factory=dict)
+    readings: dict[Any, Reading] = field(default_factory=dict)
+    partitions: dict[TopicPartition, Reading] = field(default_factory=dict)
+    lookups: dict[tuple[TopicPartition, LogEdge], Lookup] = field(default_factory=dict)
+    refused_offsets: dict[TopicPartition, Offset] = field(default_factory=dict)
+    out_of_range: dict[TopicPartition, None] = field(default_factory=dict)
+
+    @property
+    def is_open(self) -> bool:
+        """True if it has not ended, and its client has not left."""
+        return self.socket is not None and not self.socket.client_has_left
+
+    @property
+    def consumer(self) -> Consumer | None:
+        """The consumer for which it fetches; None if it has no group, or if that is open."""
+        return next(iter(self.owners.values())) if len(self.owners) == 1 and not self.may_have_no_group else None
+
+    def on_fetch(self, keys: Mapping[Any, object], now_ms: int) -> None:
+        """Note a fetch of some partitions."""
+        if self.last_fetch_ms < 0:
+            self.first_fetch_ms = now_ms
+        elif len(self.fetch_times) > 10 * NAMES_MAX:
+            for table in (self.fetch_times, self.deliveries, self.readings, self.partitions):
+                table.clear()
+        self.last_fetch_ms = now_ms
+        self.fetch_times.update(dict.fromkeys(keys, now_ms))
+        if deliveries := self.deliveries:
+            for key in [key for key in deliveries if key in keys]:
+                if deliveries[key].has_fetched_again:
+                    del deliveries[key]
+                else:
+                    deliveries[key].has_fetched_again = True
+
+    def on_delivery(self, key: Any, batches: Sequence[Batch], now_ms: int) -> Offset:
+        """Note the batches of a partition in a response, and return the end of their records; 0 for only markers."""
+        for last in reversed(batches):
+            if not last.is_control:
+                end = last.last_offset + 1
+                self.deliveries[key] = Delivery(now_ms, batches[0].base_offset, end)
+                return end
+        return 0
+
+    def last_fetches(self, topic_names: Mapping[TopicId, str]) -> Iterator[PartitionFetch]:
+        """Yield the last fetch of each partition, except for topic ids that have no name."""
+        is_waiting = self.waiting_fetch is not None and not self.waiting_fetch.done
+        for (topic, number), at_ms in self.fetch_times.items():
+            name = topic if isinstance(topic, str) else topic_names.get(topic)
+            if name is not None:
+                is_part = is_waiting and at_ms == self.last_fetch_ms
+                delivery = self.deliveries.get((topic, number))
+                yield PartitionFetch(self, TopicPartition(name, number), at_ms, is_part, delivery)
+
+    def forget_activity(self) -> None:
+        """Forget what reports show, because a restore has undone it."""
+        self.produce_count = 0
+        for table in (self.last_exchanges, self.written_topics, self.described_topics, self.refused_offsets):
+            table.clear()
+        self.memberships = {key: each for key, each in self.memberships.items() if each.leave_reason is None}
+        for consumer in self.consumers.values():
+            consumer.commits.clear()
+        for reading in self.readings.values():
+            reading.first_offset, reading.origin, reading.runs, reading.records_end = reading.end, None, {}, 0
+
+
+def put_newest(table: dict[Any, Any], key: object, value: object, size_max: int = NAMES_MAX) -> None:
+    """Store an entry as the newest of a table, and remove the oldest if the table is full."""
+    table.pop(key, None)
+    table[key] = value
+    if len(table) > size_max:
+        del table[next(iter(table))]

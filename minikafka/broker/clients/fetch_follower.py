@@ -1,0 +1,135 @@
+"""Hands each fetch that begins a run to the groups that `Ownership` names."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import TYPE_CHECKING
+
+from minikafka.broker.clients.claims import Taking
+from minikafka.broker.clients.connections import (
+    ClientConnection,
+    FetchKey,
+    LogEdge,
+    Lookup,
+    Reading,
+    put_newest,
+)
+from minikafka.broker.clients.group_ledger import READINGS_MAX, GroupLedger, Replica
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.trail import Move
+from minikafka.core.base.ids import Offset
+
+if TYPE_CHECKING:
+    from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.core.records.batch import Batch
+
+
+class FetchFollower:
+    """Follows the positions of consumers."""
+
+    def __init__(self, ledger: GroupLedger) -> None:
+        self._ledger = ledger
+
+    def on_fetch(self, connection: ClientConnection, key: FetchKey, offset: Offset, replica: Replica) -> Reading | None:
+        """Begin a run, unless the offset is out of range. Call this only if a fetch may not continue the last run."""
+        log, partition, reading = replica.log, replica.topic_partition, connection.readings.get(key)
+        if reading is not None and reading.topic_id != replica.topic_id:
+            del connection.readings[key]
+            connection.partitions.pop(partition, None)
+            reading = None
+        offsets = range(log.log_start_offset, log.log_end_offset + 1)
+        if offset not in offsets:
+            for progress in () if reading is None else self._followers(reading):
+                for trail in progress.trails:
+                    if reading in trail.cursors:
+                        trail.drop_pending_from(offset)
+            return None
+        if reading is None:
+            reading = Reading(
+                connection, key, partition, replica.topic_id, connection.last_fetch_ms, offset, offset, offset
+            )
+            connection.readings[key] = connection.partitions[partition] = reading
+            move = self._move(reading, log)
+            if not connection.is_proven:
+                put_newest(
+                    self._ledger.reads(replica.topic_id, partition.partition).unproven, reading, None, READINGS_MAX
+                )
+            self._follow(self._ledger.ownership.on_new_reading(reading, offsets), log, {reading: move})
+        else:
+            reading.topic_id = replica.topic_id  # a delivery compares the objects, which is quicker
+            if reading.end != offset or partition in connection.out_of_range:
+                self._jump(reading, offset, log)
+        connection.out_of_range.pop(partition, None)
+        return reading
+
+    def _jump(self, reading: Reading, offset: Offset, log: PartitionLog) -> None:
+        followers = self._followers(reading)
+        reading.begin_run(offset)
+        move = self._move(reading, log)
+        takings = self._ledger.ownership.on_moved(reading, is_new=False, found_end_ms=move.found_end_ms)
+        taken = {taking.claim.group for taking in takings}
+        for progress in followers:
+            for trail in progress.trails:
+                if reading in trail.cursors:
+                    trail.cursors[reading] = offset
+            if progress.group not in taken:
+                progress.jump(reading, move)
+        self._follow(takings, log, {reading: move})
+
+    def _move(self, reading: Reading, log: PartitionLog) -> Move:
+        """Return the facts about the start of a reading's current run."""
+        connection, offset = reading.connection, reading.start
+        found_at = partial(self._ledger.found_edge_ms, connection, reading.topic_id, reading.partition)
+        found_ms = found_at("latest", offset)
+        is_earliest = offset == log.log_start_offset and found_at("earliest", offset) >= 0
+        reading.run_origin = "earliest" if is_earliest else "latest" if found_ms >= 0 else None
+        if not reading.run_count:
+            reading.origin = reading.run_origin
+        return Move(
+            offset,
+            log.epochs.latest_epoch,
+            log.log_start_offset,
+            found_ms,
+            reading.partition in connection.out_of_range,
+        )
+
+    def _follow(self, takings: list[Taking], log: PartitionLog, moves: dict[Reading, Move]) -> None:
+        for claim, reading in takings:
+            if reading not in moves:
+                moves[reading] = self._move(reading, log)
+            progress = self._ledger.progress(self._ledger.group(claim.group), reading.topic_id, reading.partition)
+            progress.take(claim, reading, moves[reading])
+
+    def _followers(self, reading: Reading) -> list[GroupProgress]:
+        """Return the entries that follow a reading, ready for a change."""
+        groups = self._ledger.reads(reading.topic_id, reading.partition.partition).groups
+        followers = [groups[name] for name in reading.connection.owners if name in groups]
+        for progress in followers:
+            progress.catch_up(ends_steady=True)
+        return followers
+
+    def on_sent(self, reading: Reading, batches: Sequence[Batch]) -> None:
+        """Continue a run with batches that may be of a new epoch."""
+        for batch in batches:
+            if batch.leader_epoch != reading.epoch:
+                if reading.start < reading.end:
+                    self._followers(reading)
+                    reading.begin_run(reading.end)
+                reading.epoch = batch.leader_epoch
+            reading.end = batch.next_offset
+
+    def on_lookup(self, connection: ClientConnection, replica: Replica, edge: LogEdge, lookup: Lookup) -> None:
+        """Note that ListOffsets has returned the start or the end of a log."""
+        partition, log = replica.topic_partition, replica.log
+        put_newest(connection.lookups, (partition, edge), lookup)
+        put_newest(self._ledger.reads(replica.topic_id, partition.partition).looking, connection, None, READINGS_MAX)
+        if edge == "earliest":
+            return
+        # A consumer drops its fetched records in a rebalance, although its next fetch may look continuous.
+        for claim, reading in list(self._ledger.claims.claims_that_reset_in_place(connection, partition, lookup.at_ms)):
+            assert claim.question is not None
+            committed = claim.question.offset
+            is_reset = committed is None or not log.log_start_offset <= committed <= lookup.offset
+            if is_reset and (reading.topic_id, reading.end) == (replica.topic_id, lookup.offset):
+                self._jump(reading, lookup.offset, log)

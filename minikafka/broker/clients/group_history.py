@@ -1,0 +1,153 @@
+"""The members and consumers of one group, and its progress in each partition. Times are steady."""
+
+from __future__ import annotations
+
+from collections.abc import Container
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+from minikafka.broker.clients.connections import Consumer
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.record_sets import RecordSet
+from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.base.mappings import apply_changes
+
+CLIENTS_MAX = 1_000
+"""A group keeps this many members, and this many other consumers."""
+
+
+@dataclass(slots=True)
+class KnownMember:
+    """A current or former member, or a client that has tried to become one.
+
+    Attributes:
+        first_request, last_request: the positions of its requests among those of all members.
+        connection: the id in `cluster.connections` of its last request; 0 for an in-process call.
+        topics: the last subscription that was accepted and not empty.
+        consumer: None for in-process calls.
+    """
+
+    client_id: str
+    first_request: int
+    last_request: int = 0
+    last_seen_ms: int = 0
+    connection: int = 0
+    topics: tuple[str, ...] = ()
+    consumer: Consumer | None = field(default=None, compare=False)
+
+
+class FirstTopic(NamedTuple):
+    """A topic as it was when a group began to read it.
+
+    Args:
+        is_recreated: the group had read an earlier topic of that name.
+    """
+
+    topic_id: TopicId
+    partition_count: int
+    is_recreated: bool
+
+
+@dataclass(slots=True, eq=False)
+class GroupHistory:
+    """One group.
+
+    Attributes:
+        members: by member id, oldest first.
+        consumers: all that have asked for offsets or have committed, oldest first.
+        changed_ms: when a member last joined, or got its partitions.
+        subscriptions: the topics that any of its consumers has subscribed to.
+        former_positions: the offsets that it had reached in the partitions of deleted topics.
+        is_removed: True if its coordinator no longer has it, because its offsets have expired.
+        saved: a copy in a snapshot that still equals it.
+    """
+
+    name: str
+    members: dict[str, KnownMember] = field(default_factory=dict)
+    consumers: dict[Consumer, None] = field(default_factory=dict)
+    changed_ms: int = -1
+    subscriptions: dict[str, None] = field(default_factory=dict)
+    first_topics: dict[str, FirstTopic] = field(default_factory=dict)
+    former_positions: dict[TopicPartition, range] = field(default_factory=dict)
+    progress: dict[tuple[TopicId, int], GroupProgress] = field(default_factory=dict)
+    is_removed: bool = False
+    saved: GroupHistory | None = None
+
+    @property
+    def is_in_use(self) -> bool:
+        """True if one of its clients is connected."""
+        members = (each.consumer for each in reversed(self.members.values()) if each.consumer is not None)
+        return any(each.is_connected for each in members) or any(each.is_connected for each in reversed(self.consumers))
+
+    def unreplaced_members(self, present: Container[str]) -> dict[str, KnownMember]:
+        """Return the current members, and the former ones that no other has replaced.
+
+        A member replaces a former one if it came later and shares a topic with it. It is then
+        taken for the next version of the same service, which may read fewer topics.
+
+        Args:
+            present: the ids of the group's current members.
+        """
+        last_arrival = {topic: member.first_request for member in self.members.values() for topic in member.topics}
+        return {
+            member_id: member
+            for member_id, member in self.members.items()
+            if member_id in present or all(last_arrival[topic] <= member.last_request for topic in member.topics)
+        }
+
+    def forget_topics(self, topics: Container[str]) -> None:
+        """Remove topics from what its clients have asked for, because their offsets were deleted."""
+        for member in self.members.values():
+            member.topics = tuple(topic for topic in member.topics if topic not in topics)
+        for consumer in self.consumers:
+            consumer.asked_ms = {key: at_ms for key, at_ms in consumer.asked_ms.items() if key.topic not in topics}
+
+    def copy(self) -> GroupHistory:
+        """Return a copy that later requests do not change."""
+        return replace(
+            self,
+            members={member_id: replace(member) for member_id, member in self.members.items()},
+            consumers=dict(self.consumers),
+            subscriptions=dict(self.subscriptions),
+            first_topics=dict(self.first_topics),
+            former_positions=dict(self.former_positions),
+            progress={key: each.copy() for key, each in self.progress.items()},
+            saved=None,
+        )
+
+    def with_changes(self, before: GroupHistory, after: GroupHistory) -> GroupHistory:
+        """Return a copy of this saved group, with the changes between two other copies."""
+        progress = dict(self.progress)
+        for key in {**before.progress, **after.progress}:
+            old, new = before.progress.get(key), after.progress.get(key)
+            if new is None:
+                progress.pop(key, None)
+            elif old is None:
+                progress[key] = new
+            elif _content(old) != _content(new):
+                progress[key] = _without_undone_deletions(new, old, self.progress.get(key))
+        return replace(
+            after,
+            members=apply_changes(self.members, before.members, after.members),
+            consumers=apply_changes(self.consumers, before.consumers, after.consumers),
+            subscriptions=apply_changes(self.subscriptions, before.subscriptions, after.subscriptions),
+            first_topics={
+                **after.first_topics,
+                **apply_changes(self.first_topics, before.first_topics, after.first_topics),
+            },
+            former_positions=apply_changes(self.former_positions, before.former_positions, after.former_positions),
+            progress=progress,
+        )
+
+
+def _content(progress: GroupProgress) -> object:
+    return progress.committed, [trail.content() for trail in progress.trails]
+
+
+def _without_undone_deletions(after: GroupProgress, before: GroupProgress, base: GroupProgress | None) -> GroupProgress:
+    kept = {} if base is None else base.possible_trails()[0].deleted
+    undone = {key: records - kept.get(key, RecordSet()) for key, records in before.possible_trails()[0].deleted.items()}
+    merged = after.copy()
+    for trail in merged.trails:
+        trail.deleted = {key: records - undone.get(key, RecordSet()) for key, records in trail.deleted.items()}
+    return merged

@@ -1,0 +1,334 @@
+"""The groups of a cluster, within a limit, and what deletions and snapshots do to them.
+
+A group that is dropped to make room stays in `forgotten` for as long as its coordinator has it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+from minikafka.broker.clients.claim_table import ClaimTable
+from minikafka.broker.clients.connections import (
+    ClientConnection,
+    Consumer,
+    LogEdge,
+    Reading,
+    put_newest,
+)
+from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.ownership import Ownership
+from minikafka.broker.clients.record_sets import Piece, RecordSet, offsets_in_log, readable_records
+from minikafka.broker.clients.trail import DeletionReason, SkipReason, Trail
+from minikafka.broker.ledgers import Restoration
+from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
+from minikafka.core.base.mappings import apply_changes
+
+if TYPE_CHECKING:
+    from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.core.metadata.image_parts import TopicImage
+
+GROUPS_MAX = 1_000
+"""At this number, the ledger drops the group that has been unused for longest."""
+READINGS_MAX = 100
+"""The closed or unowned connections that a partition keeps, in case a commit ties one of them to a group."""
+TRANSACTIONS_MAX = 10_000
+
+
+class Replica(Protocol):
+    """What the ledger reads of a broker's `Partition`."""
+
+    topic_partition: TopicPartition
+    topic_id: TopicId
+    log: PartitionLog
+
+
+class SavedGroups(NamedTuple):
+    """The groups in a snapshot."""
+
+    groups: Mapping[str, GroupHistory] = {}
+    forgotten: Mapping[str, None] = {}
+
+
+@dataclass(slots=True)
+class PartitionReads:
+    """The groups and the latest connections of one partition.
+
+    Attributes:
+        unproven: the readings that had no proven owner when they began.
+        looking: the connections that have last looked up its start or its end.
+    """
+
+    groups: dict[str, GroupProgress] = field(default_factory=dict)
+    unproven: dict[Reading, None] = field(default_factory=dict)
+    looking: dict[ClientConnection, None] = field(default_factory=dict)
+
+
+class GroupLedger:
+    """The groups of a cluster.
+
+    Attributes:
+        groups: ordered by their last use.
+        forgotten: the groups whose history is incomplete.
+    """
+
+    def __init__(self) -> None:
+        self.claims = ClaimTable()
+        self.ownership = Ownership(self.claims)
+        self.groups: dict[str, GroupHistory] = {}
+        self.forgotten: dict[str, None] = {}
+        self._partitions: dict[tuple[TopicId, int], PartitionReads] = {}
+        self._subscribers: dict[str, dict[str, None]] = {}
+        self._transactions: dict[ProducerId, dict[GroupProgress, None]] = {}
+        self._left_open: dict[str, GroupHistory | None] = {}
+
+    # --- questions ---
+
+    def trails_of(self, progress: GroupProgress) -> list[Trail]:
+        """Return the possible trails of a group in a partition, up to date."""
+        progress.catch_up()
+        for trail in progress.trails if len(progress.trails) > 1 else ():
+            for connection in trail.assumed:
+                self.ownership.review(connection)
+        return progress.possible_trails()
+
+    def unowned_readings(self, topic_id: TopicId, index: int) -> list[Reading]:
+        """Return the latest readings of a partition that belong to no group."""
+        return [each for each in self.reads(topic_id, index).unproven if not each.connection.owners]
+
+    def found_edge_ms(
+        self, connection: ClientConnection, topic_id: TopicId, partition: TopicPartition, edge: LogEdge, offset: Offset
+    ) -> int:
+        """Return when a client last got an offset as this edge of the log; -1 if it did not."""
+        if (own := connection.lookups.get((partition, edge))) is not None:
+            return own.at_ms if own.offset == offset else -1
+        # kafkajs and franz-go ask on another connection.
+        for other in reversed(self.reads(topic_id, partition.partition).looking):
+            is_foreign = other.owners and connection.owners and other.owners.keys().isdisjoint(connection.owners)
+            is_related = other.client_id == connection.client_id and not is_foreign
+            if is_related and (lookup := other.lookups.get((partition, edge))) and lookup.offset == offset:
+                return lookup.at_ms
+        return -1
+
+    # --- leaders ---
+
+    def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
+        """Keep the offsets of the unconsumed records below `end`, which a leader is about to delete."""
+        log, partition = replica.log, replica.topic_partition
+        for name in self._subscribers.get(partition.topic, ()):
+            self.progress(self.groups[name], replica.topic_id, partition)
+        reads = self._partitions.get((replica.topic_id, partition.partition))
+        readable: dict[tuple[Offset, Offset], list[Piece]] = {}
+        for progress in () if reads is None else reads.groups.values():
+            self.groups[progress.group].saved = None
+            progress.catch_up()
+            for trail in progress.trails:
+                confirmed = trail.confirmed - RecordSet(piece for own in trail.offered.values() for piece in own)
+                left = offsets_in_log(log, max(log.log_start_offset, trail.known_from), end) - confirmed
+                for start, stop, _ in left:
+                    if (start, stop) not in readable:
+                        readable[start, stop] = list(readable_records(log, start, stop))
+                if records := RecordSet(piece for start, stop, _ in left for piece in readable[start, stop]):
+                    trail.on_deleted(records, reason, progress.committed or 0)
+
+    def on_topic_deleted(self, replica: Replica) -> None:
+        """Forget a partition, except for the positions that consumers may carry into a new topic of this name."""
+        topic, index = partition = replica.topic_partition
+        reads = self._partitions.pop((replica.topic_id, index), None)
+        for progress in () if reads is None else reads.groups.values():
+            group = self.groups[progress.group]
+            group.saved = None
+            del group.progress[replica.topic_id, index]
+            if (first := group.first_topics.get(topic)) is not None and first.partition_count <= index:
+                group.first_topics[topic] = first._replace(partition_count=index + 1)
+            group.former_positions.pop(partition, None)
+            if trails := [each for each in self.trails_of(progress) if each.is_running]:
+                positions = range(min(each.start for each in trails), max(each.highest for each in trails) + 1)
+                put_newest(group.former_positions, partition, positions)
+                self.subscribe(group, [topic])  # a consumer with `assign()` goes on without asking its coordinator
+
+    # --- coordinators ---
+
+    def subscribe(self, group: GroupHistory, topics: Collection[str]) -> None:
+        """Note that a group reads all partitions of some topics."""
+        for topic in topics:
+            if topic not in group.subscriptions:
+                group.subscriptions[topic] = None
+                self._subscribers.setdefault(topic, {})[group.name] = None
+
+    def on_new_member(self, name: str) -> None:
+        """Let a group that a test has left open go back to the snapshot, because another client takes it over."""
+        if name in self._left_open:
+            self._put_back(name, self._left_open.pop(name))
+
+    def on_committed(self, progress: GroupProgress, producer_id: ProducerId | None) -> None:
+        """Note that a client has committed, which shows that its group is in use, perhaps in a transaction."""
+        self._left_open.pop(progress.group, None)
+        if producer_id is not None:
+            own = self._transactions.get(producer_id, {})
+            own[progress] = None
+            put_newest(self._transactions, producer_id, own, TRANSACTIONS_MAX)
+
+    def on_transaction_ended(self, producer_id: ProducerId, *, is_committed: bool) -> None:
+        """Take back the commits of an aborted transaction."""
+        for progress in self._transactions.pop(producer_id, ()):
+            if progress.group in self.groups:
+                self.groups[progress.group].saved = None
+            progress.end_transaction(producer_id, is_committed=is_committed)
+
+    def on_group_removed(self, name: str) -> None:
+        """Note that a coordinator no longer has a group. The history stays, to explain an expired offset."""
+        self.forgotten.pop(name, None)
+        if name in self.groups:
+            self.groups[name].is_removed, self.groups[name].saved = True, None
+
+    def delete_group(self, name: str) -> None:
+        """Forget a group, so that a later one of this name begins afresh."""
+        self._left_open.pop(name, None)
+        self.forgotten.pop(name, None)
+        self._drop(name, withdraws=True)
+
+    # --- tables ---
+
+    def group(self, name: str) -> GroupHistory:
+        """Return the history of a group that is about to change."""
+        group = self.groups.pop(name, None)
+        if group is None:
+            group = GroupHistory(name)
+            self._make_room()
+        self.groups[name] = group
+        group.saved, group.is_removed = None, False
+        return group
+
+    def _make_room(self) -> None:
+        if len(self.groups) >= GROUPS_MAX:
+            oldest = next((each for each in self.groups.values() if not each.is_in_use), None)
+            if oldest is not None:
+                self._drop(oldest.name, withdraws=True)
+                if not oldest.is_removed:
+                    self.forgotten[oldest.name] = None
+
+    def _drop(self, name: str, *, withdraws: bool) -> None:
+        group = self.groups.pop(name, None)
+        if group is None:
+            return
+        for consumer in _consumers_of(group):
+            if withdraws or not consumer.is_connected:
+                self.claims.withdraw(consumer)
+        for key in group.progress:
+            del self._partitions[key].groups[name]
+        for topic in group.subscriptions:
+            del self._subscribers[topic][name]
+            if not self._subscribers[topic]:
+                del self._subscribers[topic]
+
+    def reads(self, topic_id: TopicId, index: int) -> PartitionReads:
+        """Return the entry of a partition."""
+        reads = self._partitions.get((topic_id, index))
+        if reads is None:
+            reads = self._partitions[topic_id, index] = PartitionReads()
+        return reads
+
+    def progress(
+        self, group: GroupHistory, topic_id: TopicId, partition: TopicPartition, topic: TopicImage | None = None
+    ) -> GroupProgress:
+        """Return the entry of a group for a partition. Pass `topic` if the group has named the partition itself."""
+        first = group.first_topics.get(partition.topic)
+        if topic is not None and (first is None or first.topic_id != topic_id):
+            # The group may ask for the first time in a re-created topic because that has got a new partition.
+            count = len(topic.partitions) if first is None else min(first.partition_count, len(topic.partitions))
+            first = FirstTopic(topic_id, count, first is not None)
+            put_newest(group.first_topics, partition.topic, first)
+        key = topic_id, partition.partition
+        if key not in group.progress:
+            group.saved = None
+            reason: SkipReason | None = None
+            if first is not None and first.topic_id == topic_id and partition.partition >= first.partition_count:
+                reason = "new-partition"
+            elif first is not None and (first.topic_id != topic_id or first.is_recreated):
+                reason = "latest"
+            progress = GroupProgress(group.name, partition, [Trail(reason)], group.former_positions.get(partition))
+            self.reads(*key).groups[group.name] = group.progress[key] = progress
+        return group.progress[key]
+
+    # --- snapshots ---
+
+    def save(self) -> SavedGroups:
+        """Return what the groups have consumed and missed."""
+        saved = {}
+        for name, group in self.groups.items():
+            for progress in () if group.saved else group.progress.values():
+                self.trails_of(progress)
+            saved[name] = group.saved or group.copy()
+            if group.saved is None and not group.is_in_use:
+                group.saved = saved[name]
+        return SavedGroups(saved, dict(self.forgotten))
+
+    def restore(self, saved: SavedGroups, restoration: Restoration) -> None:
+        """Go back to a saved state, except for the groups that continue."""
+        self._transactions.clear()
+        self.forgotten = dict(saved.forgotten)
+        for reads in self._partitions.values():
+            reads.unproven = {each: None for each in reads.unproven if each.connection.is_open}
+            reads.looking.clear()
+        self._left_open = {
+            name: saved.groups.get(name) for name in sorted(restoration.left_open) if name in self.groups
+        }
+        for name in {**self.groups, **saved.groups}:
+            group, former = self.groups.get(name), saved.groups.get(name)
+            if group is not None and name in restoration.groups:
+                _continue_after_restore(group, former or GroupHistory(name), restoration)
+            elif group is None or former is None or group.saved is not former:
+                self._put_back(name, former)
+        self._partitions = {key: reads for key, reads in self._partitions.items() if reads.unproven or reads.groups}
+
+    def _put_back(self, name: str, saved: GroupHistory | None) -> None:
+        # A consumer with `assign()` is no member, and goes on after any restore.
+        present = self.groups[name].consumers if name in self.groups else ()
+        running = {each: None for each in present if each.connection.is_open and not each.member_id}
+        self._drop(name, withdraws=False)
+        if saved is None and not running:
+            return
+        group = self.groups[name] = GroupHistory(name) if saved is None else saved.copy()
+        group.consumers |= running
+        group.saved = None if group.is_in_use else saved
+        for topic in group.subscriptions:
+            self._subscribers.setdefault(topic, {})[name] = None
+        for key, progress in group.progress.items():
+            self.reads(*key).groups[name] = progress
+            for trail in progress.trails:
+                trail.cursors = {each: cursor for each, cursor in trail.cursors.items() if each.connection.is_open}
+                for reading in trail.cursors:
+                    trail.credit(reading)
+                    trail.start = min(trail.start, reading.end)
+
+
+def merge_groups(base: SavedGroups, before: SavedGroups, after: SavedGroups) -> SavedGroups:
+    """Return `base` with the changes from `before` to `after`."""
+    groups = apply_changes(base.groups, before.groups, after.groups)
+    for name, new in after.groups.items():
+        if (old := before.groups.get(name)) is not None and old is not new:
+            groups[name] = (base.groups.get(name) or GroupHistory(name)).with_changes(old, new)
+    return SavedGroups(groups, apply_changes(base.forgotten, before.forgotten, after.forgotten))
+
+
+def _consumers_of(group: GroupHistory) -> Iterator[Consumer]:
+    yield from group.consumers
+    yield from (each.consumer for each in group.members.values() if each.consumer is not None)
+
+
+def _continue_after_restore(group: GroupHistory, saved: GroupHistory, restoration: Restoration) -> None:
+    """Keep the positions of a running group, without the members and deletions that a restore undoes."""
+    group.saved = None
+    group.members = {
+        key: each
+        for key, each in group.members.items()
+        if key in saved.members or (group.name, key) in restoration.members
+    }
+    group.consumers = {each: None for each in group.consumers if each in saved.consumers or each.connection.is_open}
+    for key, progress in group.progress.items():
+        former = saved.progress.get(key)
+        for trail in progress.trails:
+            trail.deleted = {} if former is None else dict(former.possible_trails()[0].deleted)

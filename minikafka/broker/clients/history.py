@@ -1,0 +1,422 @@
+"""`ClientHistory`: receives each fact about a client once, from any broker of a cluster. Times are steady."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+from minikafka.broker.clients.connections import (
+    NAMES_MAX,
+    ClientConnection,
+    Consumer,
+    MemberKey,
+    Membership,
+    put_newest,
+)
+from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT, Connection
+from minikafka.broker.net.connection_log import CLOSED_MAX, ConnectionLog
+from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
+from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.broker.clients.commit_follower import CommitFollower
+    from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
+    from minikafka.broker.clients.fetch_follower import FetchFollower
+    from minikafka.broker.clients.group_history import GroupHistory, KnownMember
+    from minikafka.broker.clients.group_ledger import GroupLedger, SavedGroups
+    from minikafka.broker.ledgers import Restoration
+    from minikafka.core.groups.records.group_records import OffsetCommitted
+    from minikafka.core.metadata.image import MetadataImage
+    from minikafka.core.wire.codec import RequestHeader
+
+_CLIENTS_MAX = 1_000
+
+
+class ClientHistory:
+    """All that a cluster remembers about its clients: a `Ledger`.
+
+    Args:
+        log_end: returns the end of a partition's log; None without a running replica.
+
+    Attributes:
+        log: the connections as `cluster.connections` shows them.
+        connections: what the same connections have done, by their ids.
+        in_process: what the calls from within this process have done, by client id.
+        watchers: one for each service of the cluster. Other threads change the list, so iterate over a copy.
+        staggers_starts: False if no OffsetFetch may wait for a namesake.
+        restored_ms: the time of the last restore.
+    """
+
+    def __init__(
+        self,
+        wall_ms: Callable[[], int] = int,
+        steady_ms: Callable[[], int] = int,
+        log_end: Callable[[TopicPartition], Offset | None] = lambda partition: None,
+    ) -> None:
+        self.log = ConnectionLog(wall_ms, self)
+        self.connections: dict[int, ClientConnection] = {}
+        self.in_process: dict[str, ClientConnection] = {}
+        self.watchers: list[CoordinatorWatcher] = []
+        self.staggers_starts = True
+        self.restored_ms = -1
+        self._steady_ms = steady_ms
+        self._log_end = log_end
+        self._closed: deque[ClientConnection] = deque()
+        self._member_requests = 0
+
+    @cached_property
+    def ledger(self) -> GroupLedger:
+        """What the groups have done."""
+        from minikafka.broker.clients.group_ledger import GroupLedger  # a cluster does not need it to start
+
+        return GroupLedger()
+
+    @cached_property
+    def fetches(self) -> FetchFollower:
+        """Receives the fetches and the lookups of offsets."""
+        from minikafka.broker.clients.fetch_follower import FetchFollower
+
+        return FetchFollower(self.ledger)
+
+    @cached_property
+    def _commits(self) -> CommitFollower:
+        from minikafka.broker.clients.commit_follower import CommitFollower
+
+        return CommitFollower(self.ledger, self._log_end)
+
+    # --- questions ---
+
+    def members_of(self, name: str) -> Mapping[str, KnownMember]:
+        """Return the current and former members of a group by their ids, oldest first."""
+        group = self.ledger.groups.get(name)
+        return {} if group is None else group.members
+
+    def members(self) -> Iterator[tuple[MemberKey, KnownMember]]:
+        """Yield the current and former members of all groups."""
+        for name, group in self.ledger.groups.items():
+            yield from (((name, member_id), member) for member_id, member in group.members.items())
+
+    def open_connections(self) -> list[ClientConnection]:
+        """Return the connections that the brokers still have."""
+        return [self.connections[each.record_id] for each in self.log.open_connections()]
+
+    # --- connections ---
+
+    def on_opened(self, broker: int, socket: Connection) -> None:
+        """Add a connection that a broker has accepted."""
+        self.connections[socket.record_id] = ClientConnection(socket.record_id, broker, socket, self._steady_ms())
+
+    def on_closed(self, socket: Connection, reason: str, *, with_broker: bool) -> None:
+        """Note the end of a connection."""
+        connection = self.connections[socket.record_id]
+        connection.socket = connection.waiting_fetch = None
+        connection.closed_ms, connection.has_left = self._steady_ms(), reason in (CLOSED_BY_CLIENT, RESET_BY_CLIENT)
+        connection.has_lost_broker = with_broker and not connection.has_left
+        for consumer in (*connection.consumers.values(), *connection.owners.values()):
+            if consumer.is_gone:
+                self.ledger.claims.withdraw(consumer)
+        self._closed.append(connection)
+        if len(self._closed) > CLOSED_MAX:
+            self._forget(self._closed.popleft())
+
+    def _forget(self, connection: ClientConnection) -> None:
+        del self.connections[connection.id]
+        connection.last_exchanges.clear()  # a group may keep the rest
+        if connection.fetch_times:
+            self.ledger.ownership.forget_connection(connection)
+
+    def connection(self, record_id: int, client_id: str | None) -> ClientConnection | None:
+        """Return the connection of a request; None for one from this process or from another broker."""
+        connection = self.connections.get(record_id)
+        if connection is not None and not connection.is_named:
+            connection.client_id, connection.is_named = client_id or "", True
+        return connection
+
+    def on_exchange(self, record_id: int, request: Any, exchange: tuple[Any, ...], header: RequestHeader) -> None:
+        """Note a request that has got its response.
+
+        Args:
+            exchange: its entry in the journal of requests, from which a report decodes the errors.
+        """
+        connection = self.connection(record_id, header.client_id) if record_id else self._caller(header.client_id)
+        if connection is None or exchange[1] is not header:  # `check` keeps no requests
+            return
+        key = header.api_key
+        connection.last_exchanges[key] = exchange
+        if key == ApiKey.PRODUCE:
+            connection.produce_count += 1
+            for topic in request.topics:
+                if (label := topic.name or topic.topic_id) not in connection.written_topics:
+                    put_newest(connection.written_topics, label, None)
+        elif key == ApiKey.METADATA and len(connection.described_topics) < NAMES_MAX:
+            connection.described_topics.update({topic.name: None for topic in request.topics or () if topic.name})
+
+    def _caller(self, client_id: str | None) -> ClientConnection:
+        name = client_id or ""
+        if name not in self.in_process:
+            put_newest(self.in_process, name, ClientConnection(0, 0, None, 0, name), _CLIENTS_MAX)
+        return self.in_process[name]
+
+    def on_transaction_request(self, record_id: int, transactional_id: str, *, is_init: bool) -> None:
+        """Note the transactional id that a connection uses."""
+        if record_id in self.connections:
+            self.connections[record_id].transactional_id = transactional_id
+        for watcher in tuple(self.watchers) if is_init else ():
+            watcher.on_producer_init(record_id, transactional_id)
+
+    # --- members ---
+
+    def on_member(self, record_id: int, client_id: str | None, key: MemberKey) -> None:
+        """Note a request of a member, whose id is empty in its first join."""
+        name, member_id = key
+        for watcher in tuple(self.watchers):
+            watcher.on_member_request(record_id, name, member_id)
+        connection = self.connection(record_id, client_id)
+        if not member_id:
+            if connection is not None:
+                self._consumer(name, connection)
+            return
+        now_ms = self._steady_ms()
+        self._member_requests += 1
+        member = self.members_of(name).get(member_id) or self._add_member(key, client_id or "", now_ms)
+        self.ledger.group(name)
+        member.last_request, member.last_seen_ms, member.connection = self._member_requests, now_ms, record_id
+        if key not in (memberships := (connection or self._caller(client_id)).memberships):
+            put_newest(memberships, key, Membership(), _CLIENTS_MAX)
+        if connection is None:
+            return
+        consumer = member.consumer
+        if consumer is None:
+            consumer = member.consumer = self._consumer(name, connection)
+            consumer.member_id, consumer.has_left_group = member_id, False
+        elif consumer.connection is not connection and consumer.client_id == connection.client_id:
+            consumer.connection, connection.consumers[name] = connection, consumer
+        consumer.last_seen_ms = now_ms
+
+    def _add_member(self, key: MemberKey, client_id: str, now_ms: int) -> KnownMember:
+        from minikafka.broker.clients.group_history import CLIENTS_MAX, KnownMember
+
+        self.ledger.on_new_member(key[0])
+        group, member = self.ledger.group(key[0]), KnownMember(client_id, self._member_requests)
+        put_newest(group.members, key[1], member, CLIENTS_MAX)
+        group.changed_ms = now_ms
+        return member
+
+    def _consumer(self, name: str, connection: ClientConnection) -> Consumer:
+        if name not in connection.consumers:
+            put_newest(connection.consumers, name, Consumer(name, connection, self._steady_ms()), _CLIENTS_MAX)
+        return connection.consumers[name]
+
+    def on_accepted(self, record_id: int, key: MemberKey, topics: tuple[str, ...], *, is_join: bool) -> None:
+        """Note that a coordinator has accepted a member's request, with its subscription if it has one."""
+        member = self.members_of(key[0]).get(key[1])
+        if member is None:
+            return
+        group = self.ledger.group(key[0])
+        member.topics = topics or member.topics  # a consumer may unsubscribe before it leaves
+        self.ledger.subscribe(group, topics)
+        memberships = (self.connections.get(record_id) or self._caller(member.client_id)).memberships
+        memberships.setdefault(key, Membership()).was_accepted = True
+        if is_join:
+            group.changed_ms = member.last_seen_ms
+            for (name, _), each in memberships.items():
+                each.has_returned |= name == key[0] and each.leave_reason is not None
+            memberships[key].leave_reason = None
+            if member.consumer is not None:
+                member.consumer.has_left_group = False
+
+    def on_assigned(
+        self, key: MemberKey, assignment: Iterable[tuple[str, Iterable[int]]], image: MetadataImage, *, is_new: bool
+    ) -> None:
+        """Note all the partitions of a member.
+
+        Args:
+            is_new: False if it has had them for some time, and was only disconnected or unknown.
+        """
+        member = self.members_of(key[0]).get(key[1])
+        if member is None or member.consumer is None:
+            return
+        now_ms = self._steady_ms()
+        partitions = dict.fromkeys(TopicPartition(topic, number) for topic, numbers in assignment for number in numbers)
+        existing = [each for each in partitions if image.partition(each) is not None]
+        self.ledger.claims.on_assigned(member.consumer, existing, now_ms)
+        if is_new:
+            self.ledger.group(key[0]).changed_ms = now_ms
+        for partition in () if is_new else existing:
+            self._commits.on_returned(member.consumer, partition, image.topics[partition.topic], now_ms)
+
+    def lacks_assignment(self, key: MemberKey) -> bool:
+        """Return True if a member has got its partitions before the cluster's start, or before it disconnected."""
+        member = self.members_of(key[0]).get(key[1])
+        return (
+            member is not None
+            and member.consumer is not None
+            and member.consumer.is_member
+            and not member.consumer.is_assigned
+        )
+
+    def on_share_fetch(self, record_id: int, client_id: str | None, key: MemberKey) -> ClientConnection | None:
+        """Return the connection of a ShareFetch, which names its member."""
+        connection, member = self.connection(record_id, client_id), self.members_of(key[0]).get(key[1])
+        if connection is not None:
+            connection.is_share_consumer = True
+            if member is not None and member.consumer is not None and not connection.is_proven:
+                self.ledger.ownership.prove(connection, member.consumer)
+        return connection
+
+    def on_left(self, record_id: int, client_id: str | None, key: MemberKey, reason: str) -> None:
+        """Note that a member has left its group, or that an administrator has removed it."""
+        membership = (self.connections.get(record_id) or self._caller(client_id)).memberships.get(key)
+        member = self.members_of(key[0]).get(key[1])
+        if membership is not None:
+            membership.leave_reason = reason
+            if member is not None and member.consumer is not None:
+                member.consumer.has_left_group = True
+                self.ledger.claims.withdraw(member.consumer)
+
+    # --- offsets ---
+
+    def on_asked(
+        self,
+        connection: ClientConnection,
+        name: str,
+        offsets: Mapping[TopicPartition, Offset | None],
+        image: MetadataImage,
+        arrived_ms: int,
+    ) -> None:
+        """Note the committed offsets that a client has been given."""
+        from minikafka.broker.clients.claims import Question
+
+        ledger, now_ms = self.ledger, self._steady_ms()
+        group = ledger.group(name)
+        asker = self._offset_user(group, connection, now_ms)
+        is_tool = not asker.member_id and any(
+            each.consumer and each.consumer.is_member for each in group.members.values()
+        )
+        for partition, offset in offsets.items():
+            if partition not in asker.asked_ms:
+                put_newest(asker.asked_ms, partition, now_ms)
+            if image.partition(partition) is None:
+                continue
+            topic = image.topics[partition.topic]
+            question = Question(arrived_ms, now_ms, topic.topic_id, offset)
+            if (claim := ledger.claims.on_asked(asker, partition, question, is_tool=is_tool)) is not None:
+                progress = ledger.progress(group, topic.topic_id, partition, topic)
+                progress.asked = claim
+                if offset is not None:
+                    progress.begin_at(offset)
+
+    def _offset_user(self, group: GroupHistory, connection: ClientConnection, now_ms: int) -> Consumer:
+        for each in reversed(group.consumers) if group.name not in connection.consumers else ():
+            # Without a member id, only this shows that a consumer has come back after a fault.
+            former = each.connection
+            has_lost_coordinator = former.broker != connection.broker or not (former.is_open or former.has_left)
+            is_alike = each.readers and not each.member_id and each.client_id == connection.client_id
+            if has_lost_coordinator and is_alike and not each.is_gone:
+                each.connection, connection.consumers[group.name] = connection, each
+                break
+        consumer = self._consumer(group.name, connection)
+        consumer.last_seen_ms = now_ms
+        if consumer not in group.consumers:
+            put_newest(group.consumers, consumer, None, _CLIENTS_MAX)
+        return consumer
+
+    def is_steady_commit(self, connection: ClientConnection | None, commit: OffsetCommitted) -> bool:
+        """Store a commit that only follows the run that the last one did; return False for any other.
+
+        This is the path of nearly all commits, so `GroupProgress.catch_up` does the work later.
+        """
+        group, value = self.ledger.groups.get(commit.group_id), commit.value
+        if group is None or value is None:
+            return False
+        progress = group.progress.get((value.topic_id, commit.partition))
+        if (
+            progress is None
+            or progress.steady is None
+            or connection is None
+            or progress.steady_connection is not connection
+        ):
+            return False
+        if not (progress.committed or 0) <= value.offset <= progress.steady.end:
+            return False
+        progress.committed = connection.consumers[commit.group_id].commits[progress.partition] = value.offset
+        return True
+
+    def on_commit(
+        self,
+        connection: ClientConnection | None,
+        member_id: str,
+        record: OffsetCommitted,
+        producer_id: ProducerId | None,
+        image: MetadataImage,
+    ) -> None:
+        """Note an offset that a coordinator has accepted. The member id is empty outside a membership."""
+        from minikafka.broker.clients.commit_follower import Commit
+
+        partition = TopicPartition(record.topic, record.partition)
+        if record.value is None or image.partition(partition) is None:
+            return
+        group, offset, now_ms, consumer = (
+            self.ledger.group(record.group_id),
+            record.value.offset,
+            self._steady_ms(),
+            None,
+        )
+        if connection is not None:
+            user = self._offset_user(group, connection, now_ms)
+            user.first_commit_ms = now_ms if user.first_commit_ms is None else user.first_commit_ms
+            member = group.members.get(member_id)
+            consumer = user if member is None or member.consumer is None else member.consumer
+        is_members = bool(member_id) and (consumer is None or bool(consumer.member_id) or producer_id is None)
+        commit = Commit(partition, offset, connection, consumer, is_members, producer_id)
+        self._commits.on_commit(group, image.topics[partition.topic], commit, now_ms)
+        if connection is not None and producer_id is None:
+            put_newest(user.commits, partition, offset)
+
+    def on_loaded(self, offsets: Iterable[tuple[str, TopicPartition, Offset]], image: MetadataImage) -> None:
+        """Begin at the offsets that a coordinator has loaded, for the groups that have committed before the start."""
+        ledger = self.ledger
+        for name, partition, offset in offsets:
+            topic = image.topics[partition.topic]
+            known = ledger.groups.get(name)
+            progress = None if known is None else known.progress.get((topic.topic_id, partition.partition))
+            if name not in ledger.forgotten and (progress is None or progress.committed is None) and offset >= 0:
+                ledger.progress(ledger.group(name), topic.topic_id, partition, topic).begin_at(offset)
+
+    def on_offsets_deleted(self, name: str, topics: Collection[str]) -> None:
+        """Note that the offsets of some topics were deleted."""
+        if name in self.ledger.groups:
+            self.ledger.group(name).forget_topics(topics)
+
+    # --- snapshots ---
+
+    def save(self) -> SavedGroups:
+        """Return what the groups have done. Connections are not part of a snapshot."""
+        return self.ledger.save()
+
+    def restore(self, saved: SavedGroups, restoration: Restoration) -> None:
+        """Go back to a saved state, except for the clients that continue."""
+        self.ledger.restore(saved, restoration)
+
+    def merge(self, base: SavedGroups, before: SavedGroups, after: SavedGroups, topics: Collection[str]) -> SavedGroups:
+        """Return `base` with what the groups have done from `before` to `after`."""
+        from minikafka.broker.clients.group_ledger import merge_groups
+
+        return merge_groups(base, before, after)
+
+    def begin_again(self) -> None:
+        """Forget the closed connections, and what the open ones have done, because a restore is complete."""
+        self.log.forget_closed()
+        while self._closed:
+            self._forget(self._closed.pop())
+        self.in_process.clear()
+        self.restored_ms = self._steady_ms()
+        for connection in self.connections.values():
+            connection.forget_activity()
+
+    def close(self) -> None:
+        """Release the recorded requests."""
+        for connection in (*self.connections.values(), *self.in_process.values()):
+            connection.last_exchanges.clear()

@@ -1,0 +1,339 @@
+"""What a group has consumed and skipped in one partition, if certain connections are its own.
+
+`fold` asserts the invariant: each confirmed or pending record was sent to one of these connections.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import dataclass, field, replace
+from heapq import heappop, heappush
+from math import inf
+from typing import Literal, NamedTuple, TypeAlias
+
+from minikafka.broker.clients.claims import Claim
+from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Reading
+from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
+from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
+
+DeletionReason: TypeAlias = Literal["retention", "delete-records"]
+SkipReason: TypeAlias = Literal[
+    "latest", "new-partition", "expired", "out-of-range", "recreated", "reset", "seek", "beyond-end"
+]
+
+
+class Skip(NamedTuple):
+    """Explains the gaps in a range of offsets. It does not prove that there are any.
+
+    Args:
+        epoch: the partition's leader epoch at that time.
+        is_first_start: the group began at the end of a topic that it had never read.
+    """
+
+    start: Offset
+    end: Offset
+    reason: SkipReason
+    epoch: LeaderEpoch
+    is_first_start: bool = False
+
+
+class Move(NamedTuple):
+    """What is known about a new position or a commit.
+
+    Args:
+        found_end_ms: when the client last got this offset as the end of the log; negative if it did not.
+        was_refused: the client's former position was out of range.
+    """
+
+    offset: Offset
+    epoch: LeaderEpoch
+    log_start: Offset = 0
+    found_end_ms: int = -1
+    was_refused: bool = False
+
+
+class Past(NamedTuple):
+    """What the group has done before, whichever connections are its own.
+
+    Args:
+        committed: its last offset, even if that has expired.
+        has_dropped_offset: a client has committed a negative offset since, as kafkajs does before a reset.
+        former_positions: the offsets that it had reached in a deleted topic of this name.
+    """
+
+    committed: Offset | None
+    has_dropped_offset: bool
+    former_positions: range | None
+
+
+@dataclass(slots=True, eq=False)
+class Trail:
+    """One possible history of a group in a partition.
+
+    Attributes:
+        start_reason: the reason if it begins at the end without ever having committed; None for its first start.
+        assumed: the connections that this trail takes for the group's, and that are not proven.
+        claim: the last claim that one of its connections has met.
+        cursors: for each of its readings, the offset up to which the current run has been evaluated.
+        reading: the one that has the position; None without a position.
+        start, end: where the consumer last began or went to, and where it is now.
+        lowest, highest: the consumer can commit the offsets between these, including both.
+        fetched_ms, reset_ms: the steady times of its last fetch, and of the last reset by a tool.
+        pending: a heap of the records that the consumer was sent, and that no commit has passed.
+        confirmed: sent to the group, and passed by a commit.
+        offered: the confirmed records of each transaction that has not ended.
+        deleted: the records that were not confirmed when they were deleted. The key is None if the group
+            had already passed over them.
+        known_from: nothing is known below it, because of an earlier run of the cluster or of `forgotten`.
+        forgotten: the offsets whose gaps were too many to keep.
+    """
+
+    start_reason: SkipReason | None
+    assumed: tuple[ClientConnection, ...] = ()
+    claim: Claim | None = None
+    consumer: Consumer | None = None
+    cursors: dict[Reading, Offset] = field(default_factory=dict)
+    reading: Reading | None = None
+    start: Offset = 0
+    end: Offset = 0
+    lowest: Offset = 0
+    highest: Offset = -1
+    fetched_ms: int = NO_POSITION
+    reset_ms: int = NO_POSITION - 1
+    last_start_at_end: Offset = 0
+    pending: list[Piece] = field(default_factory=list)
+    sent: RecordSet = field(default_factory=RecordSet)
+    confirmed: RecordSet = field(default_factory=RecordSet)
+    offered: dict[ProducerId, list[Piece]] = field(default_factory=dict)
+    deleted: dict[DeletionReason | None, RecordSet] = field(default_factory=dict)
+    skips: deque[Skip] = field(default_factory=lambda: deque(maxlen=2 * RANGES_MAX))
+    known_from: Offset = 0
+    forgotten: range = range(0)
+    change_count: int = 0
+
+    def copy(self) -> Trail:
+        """Return a copy that follows the same connections."""
+        return replace(
+            self,
+            cursors=dict(self.cursors),
+            pending=list(self.pending),
+            sent=RecordSet(self.sent),
+            confirmed=RecordSet(self.confirmed),
+            offered={producer: list(pieces) for producer, pieces in self.offered.items()},
+            deleted=dict(self.deleted),
+            skips=self.skips.copy(),
+        )
+
+    def content(self) -> object:
+        """Return a value that is equal for trails which give the same answers."""
+        deleted = {reason: sorted(records) for reason, records in self.deleted.items()}
+        position = self.has_position, self.start, self.end, sorted(RecordSet(self.pending))
+        return position, sorted(self.sent), sorted(self.confirmed), deleted, self.skips, self.known_from
+
+    @property
+    def has_position(self) -> bool:
+        """True if a consumer has fetched since the last reset."""
+        return self.reading is not None and self.fetched_ms > self.reset_ms
+
+    @property
+    def is_running(self) -> bool:
+        """True if the connection that has the position is open."""
+        return self.has_position and self.reading in self.cursors and self.reading.connection.is_open
+
+    @property
+    def next_unconfirmed(self) -> Offset:
+        """The offset from which its consumer still has to commit."""
+        return min([self.start, *(piece[0] for piece in self.pending[:1])])
+
+    def catch_up(self) -> None:
+        """Evaluate the responses since the last call."""
+        for reading, cursor in self.cursors.items():
+            if reading is not self.reading and reading.last_fetch_ms > self.fetched_ms + 1 and self._has_stopped():
+                # A connection got the partition back, and goes on where it was.
+                self.reading, self.start, self.lowest = reading, min(self.start, cursor), min(self.lowest, cursor)
+            if cursor < reading.end:
+                self.sent.add(cursor, reading.end, reading.epoch)
+                heappush(self.pending, (cursor, reading.end, reading.epoch))
+                self.cursors[reading], self.highest = reading.end, max(self.highest, reading.end)
+            if reading is self.reading:
+                self.end, self.fetched_ms = reading.end, max(self.fetched_ms, reading.last_fetch_ms)
+        self.change_count += 1
+        if self.change_count % (RANGES_MAX // 4) == 0:
+            self.fold()
+
+    def _has_stopped(self) -> bool:
+        return self.reading not in self.cursors or self.reading.last_fetch_ms <= self.fetched_ms
+
+    # --- positions ---
+
+    def take(self, claim: Claim, reading: Reading, move: Move, past: Past) -> None:
+        """Follow a reading that meets a claim."""
+        offset = move.offset
+        question = claim.question
+        if question is not None and question.topic_id != reading.topic_id and self.claim is None:
+            question = None  # it was answered long ago, for a topic that has been deleted
+        if question is not None and move.found_end_ms < question.answered_ms:
+            move = move._replace(found_end_ms=-1)
+        is_same = self.has_position and (claim.consumer is self.consumer or reading in self.cursors)
+        if question is None:
+            # Without a membership, a consumer that reconnects to its coordinator looks like a new one.
+            keeps_records = is_same or (
+                self.has_position and not claim.consumer.member_id and self.start <= offset <= self.end
+            )
+            self._explain_jump(self.end if keeps_records else past.committed or 0, move, past)
+        else:
+            keeps_records = is_same and offset != question.offset and move.found_end_ms < 0 and self.start <= offset
+            if question.offset is not None or keeps_records:
+                origin = self.end if question.offset is None else question.offset
+                if origin > offset and move.was_refused and self.pending:  # the reset has dropped these records
+                    origin = self.pending[0][0]
+                self._explain_jump(origin, move, past)
+            else:
+                self.explain_start(move, past)
+        if not keeps_records:
+            self.pending, self.lowest, self.highest = [], offset, offset
+        self.claim, self.consumer = claim, claim.consumer
+        self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
+        self._go_to(reading, offset)
+
+    def jump(self, reading: Reading, move: Move, past: Past) -> None:
+        """Follow one of its readings to another offset."""
+        self._explain_jump(self.end, move, past)
+        self._go_to(reading, move.offset)
+
+    def adopt(self, claim: Claim, reading: Reading, predecessors: list[Reading], move: Move, past: Past) -> None:
+        """Follow a reading that was under way before a commit tied it to the group."""
+        if not self.sent and past.former_positions is not None:
+            self._add_skip(0, move._replace(offset=reading.first_offset), "recreated")
+        if claim.consumer is not self.consumer:
+            self.pending, self.highest = [], move.offset
+        self.lowest = 0
+        self.claim, self.consumer = claim, claim.consumer
+        self._go_to(reading, reading.start)
+        for each in (*predecessors, reading):
+            if each.connection.has_left and each is not reading:  # a former process has not handed its records on
+                self.sent |= each.sent()
+            else:
+                self.credit(each)
+        self.catch_up()
+
+    def credit(self, reading: Reading) -> None:
+        """Count all that a connection was sent as pending."""
+        self._forget_below(reading.known_from)
+        sent = reading.sent()
+        self.pending = sorted(RecordSet(self.pending) | sent)
+        self.sent |= sent
+        self.highest = max(self.highest, reading.end)
+        if reading in self.cursors:
+            self.cursors[reading] = reading.end
+
+    def drop_pending_from(self, offset: Offset) -> None:
+        """Drop the records that a consumer has asked for again, and cannot get."""
+        self.pending = sorted(RecordSet(self.pending).between(0, offset))
+
+    def _go_to(self, reading: Reading, offset: Offset) -> None:
+        self.reading, self.cursors[reading] = reading, offset
+        self.start = self.end = offset
+        self.lowest, self.highest = min(self.lowest, offset), max(self.highest, offset)
+        self.fetched_ms, self.reset_ms = reading.last_fetch_ms, NO_POSITION - 1
+
+    # --- reasons ---
+
+    def explain_start(self, move: Move, past: Past) -> None:
+        """Explain the position of a consumer that has found no committed offset."""
+        origin = max(past.committed or 0, self.last_start_at_end)
+        if move.found_end_ms < 0:
+            self._explain_jump(origin, move, past._replace(former_positions=None) if not move.was_refused else past)
+        else:
+            reason = self.start_reason
+            if past.committed is not None:
+                is_out_of_range = move.was_refused or past.committed < move.log_start
+                reason = "expired" if not past.has_dropped_offset else "out-of-range" if is_out_of_range else "reset"
+            self._add_skip(origin, move, reason or "latest", is_first_start=reason is None)
+            self.last_start_at_end = move.offset
+        self.start_reason = "latest"
+
+    def _explain_jump(self, origin: Offset, move: Move, past: Past) -> None:
+        # Sarama and kafka-go compare their offset with the edges of the log, and never fetch out of range.
+        is_out_of_range = move.was_refused or (origin < move.log_start and move.found_end_ms >= 0)
+        former = past.former_positions
+        is_carried_over = origin == 0 and self.claim is None and past.committed is None
+        if former is not None and not self.sent and (move.offset in former or is_out_of_range or is_carried_over):
+            self._add_skip(origin, move, "recreated")
+        else:
+            self._add_skip(origin, move, "out-of-range" if is_out_of_range else "seek")
+
+    def _add_skip(self, origin: Offset, move: Move, reason: SkipReason, *, is_first_start: bool = False) -> None:
+        origin = max(origin, move.log_start)
+        if origin < move.offset:
+            self.skips.append(Skip(origin, move.offset, reason, move.epoch, is_first_start))
+
+    # --- commits ---
+
+    def explains(self, offset: Offset) -> bool:
+        """Return True if the consumer has been at this offset."""
+        return self.has_position and self.lowest <= offset <= self.highest
+
+    def explain_commit(self, move: Move, past: Past, log_end: Offset | None) -> None:
+        """Explain a consumer's commit of an offset at which it has never been."""
+        origin = max(past.committed or 0, self.highest if self.has_position else 0)
+        self._explain_jump(origin, move, past)
+        is_recreated = bool(self.skips) and self.skips[-1][1:3] == (move.offset, "recreated")
+        if log_end is not None and not is_recreated:
+            self._add_skip(max(origin, log_end), move, "beyond-end")
+
+    def confirm(self, offset: Offset, producer_id: ProducerId | None = None) -> None:
+        """Confirm the pending records that a commit passes."""
+        pending = self.pending
+        while pending and pending[0][0] < offset and self.has_position:
+            start, end, epoch = heappop(pending)
+            if offset < end:
+                heappush(pending, (offset, end, epoch))
+            if producer_id is not None:
+                self.offered.setdefault(producer_id, []).extend(
+                    self.confirmed.gaps_within(start, min(end, offset), epoch)
+                )
+            self.confirmed.add(start, min(end, offset), epoch)
+
+    def end_transaction(self, producer_id: ProducerId, *, is_committed: bool) -> None:
+        """Take back what an aborted transaction has confirmed."""
+        offered = RecordSet(self.offered.pop(producer_id, ()))
+        if not is_committed:
+            self.confirmed -= offered
+            self.pending = sorted(RecordSet(self.pending) | offered)
+
+    def reset(self, move: Move, past: Past, now_ms: int) -> None:
+        """Follow an offset that a tool has set."""
+        self._add_skip(max(past.committed or 0, self.last_start_at_end), move, "reset")
+        self.last_start_at_end, self.reset_ms = min(self.last_start_at_end, move.offset), now_ms
+
+    # --- deletions, and the limit on memory ---
+
+    def on_deleted(self, records: RecordSet, reason: DeletionReason, committed: Offset) -> None:
+        """Keep the offsets of deleted records that no commit has confirmed."""
+        passed = records.between(0, committed)
+        if self.has_position:
+            passed |= records.between(0, self.start) - RecordSet(self.pending)
+        for key, part in ((None, passed), (reason, records - passed)):
+            if part:
+                self.deleted[key] = self.deleted.get(key, RecordSet()) | part
+        self.fold()
+
+    def fold(self) -> None:
+        """Merge the ranges that can be merged, and forget the lowest ones of a set that is still too large."""
+        pending = RecordSet(self.pending) - self.confirmed
+        self.pending = sorted(pending)
+        assert not (pending | self.confirmed).between(self.known_from, inf) - self.sent
+        sets = (self.confirmed, self.sent, pending, *self.deleted.values())
+        self._forget_below(max(each.offset_to_forget_below() for each in sets))
+
+    def _forget_below(self, offset: Offset) -> None:
+        if offset <= self.known_from:
+            return
+        gaps = list(self.confirmed.offsets_before_epoch(inf).gaps_within(self.known_from, offset))
+        if gaps:
+            self.forgotten = range(self.forgotten.start if self.forgotten else gaps[0].start, gaps[-1].stop)
+        self.known_from = offset
+        self.confirmed, self.sent = self.confirmed.between(offset, inf), self.sent.between(offset, inf)
+        self.deleted = {key: each.between(offset, inf) for key, each in self.deleted.items()}
+        self.pending = sorted(RecordSet(self.pending).between(offset, inf))

@@ -1,0 +1,150 @@
+"""Consumers with one client id are told apart, and an answer that stays open fails no correct test."""
+
+import asyncio
+from contextlib import AsyncExitStack, asynccontextmanager
+
+import pytest
+from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener, TopicPartition
+
+from minikafka import FaultRule, sim
+
+CONFIG = {"offsets.topic.num.partitions": 1, "group.min.session.timeout.ms": 1_000}
+FIRST = TopicPartition("orders", 0)
+simulated = sim.test(seeds=2, brokers=1, topics={"orders": 1}, config=CONFIG)
+
+
+def consumer(s, group, reset, *, assigns=False, is_paused=False, **settings):
+    settings |= {"group_id": group, "auto_offset_reset": reset, "enable_auto_commit": False}
+    client = AIOKafkaConsumer(bootstrap_servers=s.bootstrap_servers, **settings)
+
+    class Listener(ConsumerRebalanceListener):
+        def on_partitions_revoked(self, revoked):
+            pass
+
+        def on_partitions_assigned(self, assigned):
+            client.pause(*assigned if is_paused else ())
+
+    client.assign([FIRST]) if assigns else client.subscribe(["orders"], listener=Listener())
+    return client
+
+
+@asynccontextmanager
+async def together(*consumers):
+    async with AsyncExitStack() as stack:
+        yield await asyncio.gather(*map(stack.enter_async_context, consumers))
+
+
+async def consume(service):
+    await service.commit({FIRST: (await service.getone()).offset + 1})
+
+
+def missed(s, group):
+    return [(each.start_offset, each.end_offset, each.reason, each.was_sent) for each in s.missed_records(group)]
+
+
+@sim.test(seeds=3, brokers=3, topics={"orders": 1}, config=CONFIG, random_faults=False)
+async def test_groups_that_start_together_get_their_own_answers_also_after_a_new_leader(s):
+    await s.cluster.produce("orders", ["old"] * 3)
+    s.cluster.faults.add(FaultRule("ListOffsets", delay=0.3))
+    async with together(consumer(s, "archive", "earliest"), consumer(s, "alerts", "latest")) as (_, alerts):
+        for group in ("archive", "alerts"):
+            await s.cluster.wait_for_group(group)
+        await s.cluster.move_leader("orders", 0, to=s.cluster.leader("orders", 0) % 3 + 1)
+        await s.sleep(2)
+        assert (missed(s, "archive"), missed(s, "alerts")) == ([], [(0, 3, "latest", False)])
+        with pytest.raises(TimeoutError, match="has missed the records"):
+            await s.cluster.wait_consumed("alerts", 1)
+        await s.cluster.produce("orders", "new")
+        await consume(alerts)
+        await s.cluster.wait_consumed("alerts", 0)
+
+
+async def seconds_until_ready_beside_a_silent_group(s, **settings):
+    """Start a service just after a consumer that has asked for its offset, and does not fetch."""
+    async with consumer(s, "archive", "earliest", is_paused=True):
+        await s.wait_until(lambda: s.cluster.requests.filter(api="OffsetFetch"))
+        began = s.now
+        async with consumer(s, "billing", "latest", **settings):
+            await s.wait_until(lambda: len(s.cluster.requests.filter(api="OffsetFetch")) == 2)
+            seconds = s.now - began
+            await s.cluster.wait_for_group("billing")
+            await s.sleep(5)
+            assert len(s.cluster.events.filter(kind="rebalance", group="billing")) == 1
+    return seconds
+
+
+@simulated
+async def test_silent_namesake_delays_a_start_by_two_seconds_and_fails_no_wait(s):
+    assert 1.8 < await seconds_until_ready_beside_a_silent_group(s) < 2.2
+
+
+@simulated
+async def test_delay_lets_no_session_expire(s):
+    assert await seconds_until_ready_beside_a_silent_group(s, session_timeout_ms=1_000, heartbeat_interval_ms=300) < 1
+
+
+@simulated
+async def test_other_client_id_is_not_delayed(s):
+    assert await seconds_until_ready_beside_a_silent_group(s, client_id="billing") < 0.3
+
+
+@simulated
+async def test_commit_settles_what_two_starts_with_assign_leave_open(s):
+    await s.cluster.produce("orders", ["old"] * 3)
+    s.cluster.faults.add(FaultRule("ListOffsets", delay=0.3))
+    pair = [consumer(s, group, reset, assigns=True) for group, reset in (("archive", "earliest"), ("alerts", "latest"))]
+    async with together(*pair) as (archive, alerts):
+        await s.sleep(2)
+        await alerts.commit({FIRST: 3})
+        with pytest.raises(RuntimeError, match=r"orders-0 \(offsets 0 to 2\).*'aiokafka-.*client\.id"):
+            s.missed_records("alerts")
+        await s.cluster.wait_consumed("alerts", 0)
+        await consume(archive)
+        assert (missed(s, "archive"), missed(s, "alerts")) == ([], [(0, 3, "latest", False)])
+
+
+@simulated
+async def test_reader_without_a_group_leaves_the_answer_open_until_it_has_left(s):
+    await s.cluster.produce("orders", ["old"] * 3)
+    async with consumer(s, "billing", "latest") as service:
+        await s.cluster.wait_for_group("billing")
+        async with consumer(s, None, "earliest", assigns=True) as reader:
+            await s.cluster.produce("orders", "new")
+            for _ in range(4):
+                await reader.getone()
+            await consume(service)
+            with pytest.raises(RuntimeError, match=r"client\.id"):
+                s.missed_records("billing")
+            await s.cluster.wait_consumed("billing", 0)
+        await s.sleep(4)
+        assert missed(s, "billing") == [(0, 3, "latest", False)]
+
+
+@simulated
+async def test_later_namesakes_were_sent_nothing_for_a_stopped_group(s):
+    await s.cluster.produce("orders", "one")
+    async with consumer(s, "billing", "earliest", client_id="faststream-0.7.8") as service:
+        await consume(service)
+    await s.cluster.produce("orders", ["two", "three"])
+    for group, reset in (("audit", "earliest"), (None, "latest")):
+        async with consumer(s, group, reset, client_id="faststream-0.7.8"):
+            await s.sleep(2)
+            assert missed(s, "billing") == []
+    topics = [{"name": "orders", "partitions": [{"partition_index": 0, "offset": 3}]}]
+    await s.cluster.client().call(1, "DeleteRecords", 2, {"topics": topics, "timeout": 5_000})
+    assert missed(s, "billing") == [(1, 3, "delete-records", False)]
+
+
+@simulated
+async def test_member_that_has_reconnected_by_itself_keeps_its_connections(s):
+    async with consumer(s, "billing", "latest", request_timeout_ms=1_000, session_timeout_ms=30_000) as service:
+        await s.cluster.wait_for_group("billing")
+        with (
+            s.cluster.faults.add(FaultRule("Heartbeat", hold=True)),
+            s.cluster.faults.add(FaultRule("Fetch", hold=True)),
+        ):
+            await s.sleep(8)
+        await s.cluster.wait_for_group("billing")
+        await s.cluster.produce("orders", "one")
+        await consume(service)
+        assert missed(s, "billing") == []
