@@ -19,6 +19,7 @@ EXCEPTIONS = {
     "fetches for nobody": "librdkafka goes on fetching after the application has stopped polling.",
     "moves after fetching": "aiokafka fetches while a slow listener runs, which then seeks or pauses.",
     "namesake": "Another consumer of the topic has the client id of the service, and one of them has joined no group.",
+    "seeking namesake": "The service seeks at its start, so it asks for no offset, while a namesake's group starts.",
     "undiscovered topic": "A member of a classic group has not yet noticed a new topic that matches its pattern.",
     "not begun": "A process has not begun to read, so its partitions, isolation level and rebalance are unknown.",
     "own offsets": "With assign() and a seek, only a commit under its client id ties a process to a group's topic.",
@@ -387,8 +388,8 @@ class _Consumed(_Rules):
             reads_it = any(note.topic == NEW_TOPIC and note.time < self.call.ended for note in self.notes)
             return "" if reads_it else "undiscovered topic"
         topic = record.partition[0]
-        if self.has_late_namesake_without_group(topic) or (record.how == "aborted" and self.has_namesake(topic)):
-            return "namesake"
+        if excuse := self._excuse_by_namesake(record):
+            return excuse
         if self.moves_after_fetching() and service.seek == "beginning":
             return "moves after fetching"
         if self._is_rewound and record.how != "aborted":
@@ -411,6 +412,22 @@ class _Consumed(_Rules):
         if service.selection == "assign" and is_new_topic and len(self._committers()) < len(self.run.processes):
             return "no commit yet" if self.has_stopped else ""
         return ""
+
+    def _excuse_by_namesake(self, record: Written) -> str:
+        topic = record.partition[0]
+        if self.has_late_namesake_without_group(topic) or (record.how == "aborted" and self.has_namesake(topic)):
+            return "namesake"
+        other = self.plan.bystander
+        # Either of two consumers may be the service, until a commit shows which one.
+        is_open = (
+            bool(self.service.seek)
+            and self.plan.steps[0].action == "start_together"
+            and other is not None
+            and topic in other.topics
+            and other.client_id in {member.client_id for member in self.plan.members}
+            and (self.call.committed or {}).items() <= self.plan.old_commits.items()
+        )
+        return "seeking namesake" if is_open else ""
 
     def _is_untied(self, topic: str) -> bool:
         """Return True if no request of some process has shown that it reads this topic for the group."""

@@ -40,7 +40,13 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
     base, after = copy_snapshot(base), copy_snapshot(after)
     still_running = {broker: marks for broker, marks in after.marks.items() if broker in before.marks}
     topics = {partition.topic for partition in changed_partitions(before.marks, still_running)}
-    topics.update(changed_keys(before.image.topics, after.image.topics))
+    # An election changes every topic, and must not keep one whose fixture has ended.
+    topics.update(
+        name
+        for name in changed_keys(before.image.topics, after.image.topics)
+        if name in base.image.topics or _shape_of(before.image, name) != _shape_of(after.image, name)
+    )
+
     resources = changed_keys(before.image.configs, after.image.configs)
     topics.update(name for kind, name in resources if kind == TOPIC_RESOURCE)
     for name in sorted(topics):
@@ -72,6 +78,11 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         given=configured.given,
         configs=configured.configs,
     )
+
+
+def _shape_of(image: MetadataImage, name: str) -> tuple[TopicId, int] | None:
+    topic = image.topics.get(name)
+    return None if topic is None else (topic.topic_id, len(topic.partitions))
 
 
 def _take_partition(partition: TopicPartition, base: SavedCluster, before: SavedCluster, after: SavedCluster) -> None:
