@@ -70,7 +70,8 @@ def test_disagreement_in_a_slow_round_gets_another_look(
 
     monkeypatch.setattr(surveyed_cluster.SurveyedCluster, "_ask_all", ask_slowly_once)
     cluster.produce("orders", "tea")
-    fault = cluster.faults.add(FaultRule("Metadata", error="LEADER_NOT_AVAILABLE", topic="orders", broker=1, times=1))
+    # The first request only asks for the brokers.
+    fault = cluster.faults.add(FaultRule("Metadata", error="LEADER_NOT_AVAILABLE", broker=1, nth=2))
     assert cli("consume orders -e") == "tea"
     assert fault.fired
 
