@@ -292,11 +292,10 @@ class RemoteCluster:
         host, port = self._address(broker_id)
         connection = await self._open(host, port, CLIENT_ID, self._timeout_s)
         # Another caller may have opened one meanwhile; keep the first.
-        if broker_id in self._connections:
+        first = self._connections.setdefault(broker_id, connection)
+        if first is not connection:
             await connection.close()
-            return self._connections[broker_id]
-        self._connections[broker_id] = connection
-        return connection
+        return first
 
     def _controller_or_any_broker(self) -> int:
         return self.controller if self.controller in self.brokers else min(self.brokers, default=-1)

@@ -10,7 +10,8 @@ import pytest
 
 from minikafka import Cluster, FaultRule
 from minikafka.cli import main
-from minikafka.cluster.client.cluster_connections import CLIENT_ID
+from minikafka.cluster.client.cluster_connections import CLIENT_ID, RemoteCluster
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.remote import surveyed_cluster
 from minikafka.core.metadata import describe
 from minikafka.core.wire.shapes import Shape
@@ -164,3 +165,20 @@ def test_consume_refuses_a_time_in_place_of_an_offset(cluster: Cluster, cli: Cli
         assert f"write {option} 2026-03-01T00:00:00+00:00" in cli(f"consume orders -e {option} {number}", 2)
     for no_limit in ("100", "1000000000", "2147483647", "999999999", "9223372036854775807"):
         assert cli(f"consume orders -e {option} {no_limit}") == ("tea" if option == "--until" else "")
+
+
+async def test_second_opener_survives_the_loss_of_the_first_connection(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A lookup and a fetch connect at once, and the connection that is kept fails while the other one is closed."""
+    remote = await RemoteCluster.connect(cluster.bootstrap_servers)
+    close = ClientConnection.close
+
+    async def close_both(connection: ClientConnection) -> None:
+        await close(connection)
+        await close(remote._connections.pop(1))
+
+    monkeypatch.setattr(ClientConnection, "close", close_both)
+    one, other = await asyncio.gather(remote._connection(1), remote._connection(1))
+    assert one is other
+    assert other.is_closed  # so the caller's request fails, and is repeated
