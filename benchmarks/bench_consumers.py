@@ -58,7 +58,7 @@ class Served:
         """Return the processor time that the cluster has used during some work."""
         before = sum(self._process.cpu_times()[:2])
         work()
-        return 1000 * (sum(self._process.cpu_times()[:2]) - before)
+        return 1000 * float(sum(self._process.cpu_times()[:2]) - before)
 
 
 @contextmanager
@@ -85,7 +85,7 @@ def measure_requests(tree: Path) -> dict[str, float]:
             records = []
             fetch_ms = cluster.cost_ms(lambda: records.extend(consumer.consume(REQUESTS, 120)))
             assert len(records) == REQUESTS
-            commit_ms = cluster.cost_ms(lambda: [consumer.commit(each, asynchronous=False) for each in records])
+            commit_ms = cluster.cost_ms(lambda: [consumer.commit(message=each, asynchronous=False) for each in records])
     return {"Fetch, µs": 1000 * fetch_ms / REQUESTS, "commit, µs": 1000 * commit_ms / REQUESTS}
 
 

@@ -36,7 +36,7 @@ async def choose_partition(cluster: AsyncCluster, topic: str, key: bytes, count:
     """Return the partition of a key; raise a 409 if no partitioner is given and the default is wrong."""
     if partitioner is None and count > 1:
         others = write_rules.find_other_partitioners(await _sample_keys(cluster, topic, count), count, [key])
-        if others is not None:
+        if others:
             problem = write_rules.describe_other_partitioners(topic, others)
             names = " or ".join(f'"{name}"' for name in others)
             raise HttpError(CONFLICT, ErrorCode.INVALID_REQUEST, f"{problem}; choose the partitioner {names}")

@@ -318,7 +318,7 @@ class Dispatcher:
                 later.set_exception(error)
                 return
             journal.add_in_process_request(broker, header, request, response, faults)
-            self._clients.on_exchange(0, request, journal.exchanges[-1], header)
+            self._clients.on_exchange(0, request, journal.exchanges, header)
             later.set_result(response)
 
         answer.on_done(record_in_journal)
@@ -563,8 +563,8 @@ class Dispatcher:
             journal.add_socket_request(
                 self._broker.node_id, header, client_frame, request, buffers, response, faults, connection.record_id
             )
-            if connection.record_id and journal.exchanges:
-                self._clients.on_exchange(connection.record_id, request, journal.exchanges[-1], header)
+            if connection.record_id:
+                self._clients.on_exchange(connection.record_id, request, journal.exchanges, header)
 
     def _reject_unsupported_version(self, header: RequestHeader, frame: memoryview, slot: ResponseSlot) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""

@@ -116,6 +116,8 @@ async def _fetch_group_offsets(
         context.require_permission(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.runner_for(group_id)
         if connection is not None and topics is not None:
+            if member[0] and member[0] in broker.clients.members_of(group_id):
+                broker.clients.on_member(context.connection_record_id, context.client_id, (group_id, member[0]))
             await wait_for_namesakes(
                 context, connection, group_id, _partitions_in(topics, context), coordinator.coordinator
             )

@@ -20,6 +20,8 @@ from collections.abc import Coroutine, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from minikafka.broker.apis.group_requests import (
     build_heartbeat_response,
     check_can_describe_topics,
@@ -30,6 +32,7 @@ from minikafka.broker.apis.group_requests import (
     require_rebalance_protocol,
     track_member_connection,
 )
+from minikafka.broker.apis.namesakes import expected_hold_ms
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
@@ -102,6 +105,11 @@ def _heartbeat(
         clients.on_assigned(key, partitions_by_name(assignment, image), image, is_new=True)
     else:
         report_unknown_assignment(context, key, coordinator)
+    # librdkafka disconnects if a heartbeat waits for one interval behind an OffsetFetch. It acknowledges an
+    # assignment at once, but sends any other heartbeat only after an interval.
+    interval_ms = expected_hold_ms(context, key, coordinator) // (2 if assignment is None else 1)
+    if interval_ms > decision.result.heartbeat_interval_ms:
+        return replace(decision, result=replace(decision.result, heartbeat_interval_ms=interval_ms))
     return decision
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from minikafka.broker.clients.claim_table import HOLD_MS
-from minikafka.broker.clients.connections import ClientConnection, Consumer
+from minikafka.broker.clients.connections import ClientConnection, Consumer, MemberKey
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.ids import TopicPartition
@@ -50,6 +50,18 @@ async def wait_for_namesakes(
     finally:
         for claim in claims:
             claim.is_held = False
+
+
+def expected_hold_ms(context: RequestContext, key: MemberKey, coordinator: GroupCoordinator) -> int:
+    """Return how long the next OffsetFetch of a member of the consumer protocol may have to wait."""
+    clients = context.broker.clients
+    member = clients.members_of(key[0]).get(key[1])
+    consumer = None if member is None else member.consumer
+    if consumer is None or not clients.staggers_starts:
+        return 0
+    if not clients.ledger.claims.may_have_to_wait(consumer, context.broker.clock.unadvanced_monotonic_ms()):
+        return 0
+    return min(HOLD_MS, coordinator.table.timeouts_of(key[0]).session_timeout_ms // 2)
 
 
 def _longest_hold_ms(consumer: Consumer, coordinator: GroupCoordinator, now_ms: int) -> int:

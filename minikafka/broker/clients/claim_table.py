@@ -31,13 +31,27 @@ class ClaimTable:
 
     def on_assigned(self, consumer: Consumer, partitions: Iterable[TopicPartition], now_ms: int) -> None:
         """Replace the claims of a member, and those of the partitions' former owners."""
-        claims = [Claim(consumer, each, now_ms, self.latest_readings(consumer.group, each)) for each in partitions]
-        self.withdraw(consumer)
-        consumer.is_assigned = True
+        assigned = {each: self._renewed_claim(consumer, each, now_ms) for each in partitions}
+        claims = assigned.values()
         for claim in claims:
             for other in self._of_group(consumer.group, claim.partition):
-                self._remove(other)
-            self.add(claim)
+                if other is not claim:
+                    self._remove(other)
+        for revoked in [each for each in self._claims_of.get(consumer, {}).values() if each.partition not in assigned]:
+            self._remove(revoked)
+        for claim in claims:
+            if self.claim_of(consumer, claim.partition) is None:
+                self.add(claim)
+        consumer.is_assigned = True
+        self.changed.notify_watchers()
+
+    def _renewed_claim(self, consumer: Consumer, partition: TopicPartition, now_ms: int) -> Claim:
+        """Keep a claim whose consumer is about to fetch, because it asks no more after an incremental rebalance."""
+        claim = self.claim_of(consumer, partition)
+        if claim is None or claim.question is None or claim.takers or claim.holders():
+            return Claim(consumer, partition, now_ms, self.latest_readings(consumer.group, partition))
+        claim.is_kept = True
+        return claim
 
     def on_asked(self, asker: Consumer, at: TopicPartition, question: Question, *, is_tool: bool) -> Claim | None:
         """Return the claim that an OffsetFetch makes or confirms; None if the client only looks at the offset.
@@ -52,16 +66,18 @@ class ClaimTable:
             claim = self.add(Claim(asker, at, question.answered_ms, self.latest_readings(asker.group, at)))
         elif not self._may_ask_for(claim, asker.connection):
             return None
-        elif claim.question is not None:
+        elif claim.question is not None and not claim.is_kept:
             if not claim.takers:
                 claim.question = claim.question._replace(offset=question.offset)
             return None
         elif claim.has_presumed_takers():
+            claim.is_kept = False
             claim.question = question  # for the consumer's real connection, if the presumption is wrong
             return claim
         elif claim.takers:  # a fetch from its former position was still under way
             claim = self.add(Claim(claim.consumer, at, question.answered_ms, claim.latest_readings()))
-        claim.at_ms, claim.question = question.answered_ms, question
+        claim.at_ms, claim.question, claim.is_kept = question.answered_ms, question, False
+        self._starting.pop(claim, None)
         self._starting[claim] = None
         return claim
 
@@ -128,7 +144,9 @@ class ClaimTable:
         """Return the claims of a member that an OffsetFetch on this connection is going to confirm."""
         claims = filter(None, (self._member_claim(group, each) for each in partitions))
         return [
-            each for each in claims if each.question is None and not each.takers and self._may_ask_for(each, connection)
+            each
+            for each in claims
+            if (each.question is None or each.is_kept) and not each.takers and self._may_ask_for(each, connection)
         ]
 
     def namesake_starts_until_ms(self, consumer: Consumer, leaders: Mapping[TopicPartition, int], now_ms: int) -> int:
@@ -144,6 +162,18 @@ class ClaimTable:
             ):
                 return claim.at_ms + HOLD_MS
         return 0
+
+    def may_have_to_wait(self, consumer: Consumer, now_ms: int) -> bool:
+        """Return True if a member has yet to ask for the offset of a partition on which a namesake is starting."""
+        return any(
+            claim.group != consumer.group
+            and claim.consumer.client_id == consumer.client_id
+            and (own := self.claim_of(consumer, claim.partition)) is not None
+            and own.question is None
+            and not own.former
+            and not claim.holders()
+            for claim in self._recent_starts(now_ms)
+        )
 
     def _recent_starts(self, now_ms: int) -> dict[Claim, None]:
         while self._starting and (oldest := next(iter(self._starting))).at_ms + HOLD_MS <= now_ms:

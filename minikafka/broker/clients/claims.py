@@ -38,6 +38,7 @@ class Claim:
         at_ms: the steady time of the latest evidence.
         former: the readings that have served the group before.
         is_held: True while its OffsetFetch waits, so that it cannot begin to fetch.
+        is_kept: True if a rebalance has followed its question, so that an eager consumer asks again.
         is_weak: True if its first taker did not fit the evidence well.
         takers: the readings that have begun for it, or may have.
     """
@@ -48,6 +49,7 @@ class Claim:
     former: list[Reading] = field(default_factory=list)
     question: Question | None = None
     is_held: bool = False
+    is_kept: bool = False
     is_weak: bool = False
     takers: dict[Reading, Start] = field(default_factory=dict)
 

@@ -104,6 +104,8 @@ class GroupLedger:
         """Return when a client last got an offset as this edge of the log; -1 if it did not."""
         if (own := connection.lookups.get((partition, edge))) is not None:
             return own.at_ms if own.offset == offset else -1
+        if (partition, "latest" if edge == "earliest" else "earliest") in connection.lookups:
+            return -1
         # kafkajs and franz-go ask on another connection.
         for other in reversed(self.reads(topic_id, partition.partition).looking):
             is_foreign = other.owners and connection.owners and other.owners.keys().isdisjoint(connection.owners)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -134,17 +134,19 @@ class ClientHistory:
             connection.client_id, connection.is_named = client_id or "", True
         return connection
 
-    def on_exchange(self, record_id: int, request: Any, exchange: tuple[Any, ...], header: RequestHeader) -> None:
+    def on_exchange(
+        self, record_id: int, request: Any, journal: Sequence[tuple[Any, ...]], header: RequestHeader
+    ) -> None:
         """Note a request that has got its response.
 
         Args:
-            exchange: its entry in the journal of requests, from which a report decodes the errors.
+            journal: the latest requests. A report decodes the errors of this one from its entry.
         """
         connection = self.connection(record_id, header.client_id) if record_id else self._caller(header.client_id)
-        if connection is None or exchange[1] is not header:  # `check` keeps no requests
+        if connection is None or not journal or journal[-1][1] is not header:  # `check` keeps no requests
             return
         key = header.api_key
-        connection.last_exchanges[key] = exchange
+        connection.last_exchanges[key] = journal[-1]
         if key == ApiKey.PRODUCE:
             connection.produce_count += 1
             for topic in request.topics:
@@ -245,6 +247,10 @@ class ClientHistory:
         if is_new:
             self.ledger.group(key[0]).changed_ms = now_ms
         for partition in () if is_new else existing:
+            progress = self.ledger.group(key[0]).progress.get((image.topics[partition.topic].topic_id, partition[1]))
+            asked = None if progress is None else progress.asked
+            if asked is not None and asked.consumer is member.consumer and not asked.takers:
+                self.ledger.claims.add(asked)  # it was disconnected between its OffsetFetch and its first Fetch
             self._commits.on_returned(member.consumer, partition, image.topics[partition.topic], now_ms)
 
     def lacks_assignment(self, key: MemberKey) -> bool:

@@ -184,7 +184,13 @@ class Ownership:
     def _narrow(self, reading: Reading, needs: list[_Need]) -> list[Taking]:
         """Keep those owners of a connection that have a claim on its next partition, if any has."""
         connection = reading.connection
-        if any(need.fits and need.claim.group in connection.owners for need in needs):
+        fitting = [need for need in needs if need.fits and need.claim.group in connection.owners]
+        if fitting and all(need.claim.consumer not in connection.owners.values() for need in fitting):
+            # It is another member's. librdkafka can begin with a partition that it has just given up.
+            for group in list(connection.owners):
+                self.exclude(connection, group)
+            return self._take(reading, fitting)
+        if fitting:
             wanted = {need.claim.group for need in needs}
             for group in [each for each in connection.owners if each not in wanted]:
                 self.exclude(connection, group)

@@ -62,14 +62,17 @@ class GroupWorkReader:
             if log is None or log.log is None or (offset.committed or -1) >= log.log.log_end_offset:
                 continue
             first = max(log.start, offset.committed or 0)
-            progress, reads_aborted = finder.progress_in(partition), False
-            if progress is not None and (trails := self._positioned(progress, self._ledger.trails_of(progress))):
+            progress = finder.progress_in(partition)
+            possible = [] if progress is None else self._ledger.trails_of(progress)
+            if progress is not None and (trails := self._positioned(progress, possible)):
                 # While namesakes leave the start open, the wait is over if that holds for any of them.
                 starts_with_gaps[partition] = max(each.next_unconfirmed for each in trails)
                 if passing := self._positioned(progress, finder.trails_for_wait(progress)):
                     starts[partition] = max(each.next_unconfirmed for each in passing)
                     first = max(first, starts[partition])
-                reads_aborted = not any(each.reading and each.reading.connection.is_read_committed for each in trails)
+                possible = trails
+            readers = [each.reading.connection for each in possible if each.reading]
+            reads_aborted = bool(readers) and not any(each.is_read_committed for each in readers)
             if _has_record_outside_view(log, first, reads_aborted=reads_aborted):
                 held_back.add(partition)
         return GroupWork(group, starts, starts_with_gaps, held_back, unproven, finder.ranges_that_fail_a_wait)
