@@ -31,3 +31,10 @@ async def test_key_needs_a_partitioner_if_the_topic_contradicts_the_default() ->
         await api.post(ONE, record | {"partitioner": "librdkafka"})
         places = [each.partition for each in api.cluster.records("orders") if each.key == b"7"]
         assert places == [zlib.crc32(b"7") % 4] * 2
+
+
+async def test_key_needs_no_partitioner_if_the_topic_is_empty_or_follows_the_default() -> None:
+    async with serving() as api:
+        await api.cluster.create_topic("orders", partitions=4)
+        for key in "abcdefgh":
+            assert (await api.post(ONE, {"key": key, "value": "tea"})).status == 200
