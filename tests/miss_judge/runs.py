@@ -47,7 +47,7 @@ async def _play(seed, plan, cluster, new_member):
     try:
         await schedule.run()
     except NoRestError as error:
-        schedule.story.append(f"no rest: {error}")
+        schedule.story += [cluster.summary(), f"no rest: {error}"]
         verdict.answers["runs that ended early, because a client did not come to rest"] += 1
     finally:
         for member in (member for group in schedule.groups for member in group.members):

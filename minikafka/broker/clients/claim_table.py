@@ -48,6 +48,8 @@ class ClaimTable:
     def _renewed_claim(self, consumer: Consumer, partition: TopicPartition, now_ms: int) -> Claim:
         """Keep a claim whose consumer is about to fetch, because it asks no more after an incremental rebalance."""
         claim = self.claim_of(consumer, partition)
+        if claim is not None and claim.question is None and claim.is_weak and claim.has_presumed_takers():
+            return claim  # a rebalance is no evidence for its takers
         if claim is None or claim.question is None or claim.takers or claim.holders():
             return Claim(consumer, partition, now_ms, self.latest_readings(consumer.group, partition))
         claim.is_kept = True

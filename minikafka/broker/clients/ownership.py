@@ -50,7 +50,7 @@ class Ownership:
         if len(members) == 1 and not connection.owners:  # Sarama fetches on its connection to the coordinator
             self.prove(connection, members[0])
         if connection.consumer is not None:
-            return self.on_moved(reading, is_new=True)
+            return [*self._doubt_other_takers(connection.consumer, reading), *self.on_moved(reading, is_new=True)]
         needs = list(self._needs(reading, offsets))
         if connection.owners:
             return self._narrow(reading, needs)
@@ -69,6 +69,18 @@ class Ownership:
             takings += [self._add_taker(claim, each) for claim in open_to_it]
         for other in (other for each in rivals for other in each.connection.partitions.values() if other is not each):
             takings += self.on_moved(other, is_new=True)
+        return takings
+
+    def _doubt_other_takers(self, consumer: Consumer, reading: Reading) -> list[Taking]:
+        """Offer the open claims to a connection that was presumed to fetch for a consumer what another now fetches."""
+        claim, takings = self._claims.claim_of(consumer, reading.partition), []
+        for taker in claim.possible_takers() if claim is not None and claim.has_presumed_takers() else ():
+            other = taker.connection
+            if other is not reading.connection and other.is_open and other.broker == reading.connection.broker:
+                needs = [(each, list(self._needs(each, range(0)))) for each in other.partitions.values()]
+                for each, own in needs:
+                    open_to_it = (need for need in own if not need.holders and need.claim.at_ms <= each.began_ms)
+                    takings += self._take(each, [need for need in open_to_it if need.claim.group != consumer.group])
         return takings
 
     def _rivals(self, reading: Reading, needs: list[_Need], offsets: range) -> dict[Reading, Claim]:
