@@ -32,6 +32,7 @@ if TYPE_CHECKING:
         ProducerIdResult,
     )
     from minikafka.cluster.cluster import AsyncCluster
+    from minikafka.cluster.duplicates.duplicate import Duplicate
     from minikafka.cluster.faults.broker_faults import BrokerHandle
     from minikafka.cluster.faults.network_faults import ClusterNetwork
     from minikafka.cluster.faults.request_faults import RequestFaults
@@ -74,6 +75,7 @@ __all__ = [
     "ConfigWarning",
     "ConnectionLost",
     "ConnectionRecord",
+    "Duplicate",
     "ErrorCode",
     "Event",
     "EventLog",
@@ -145,6 +147,7 @@ _HOMES = {
     "HttpServer": "minikafka.http.server",
     "KafkaError": "minikafka.core.base.errors",
     "ListOffsetsResult": "minikafka.cluster.client.single_requests",
+    "Duplicate": "minikafka.cluster.duplicates.duplicate",
     "MissedRange": "minikafka.cluster.missed.missed_range",
     "Overview": "minikafka.cluster.overview",
     "PartitionState": "minikafka.cluster.views.partition_state",

@@ -27,7 +27,7 @@ MEMBERS = _table({
         wait_until wait_for_records client_settings fail_next lose_response produce add_broker retire_broker
         stop crash restart pause resume isolate replace_disk freeze_metadata thaw_metadata rotate_certificate
         create_topic delete_topic set_config reassign move_leader elect_leader coordinator move_coordinator compact
-        leader controller isr describe records lost_records committed_by missed_records log_bytes overview
+        leader controller isr describe records lost_records committed_by missed_records duplicate_records log_bytes overview
         status group groups summary
         wait_for_group wait_consumed wait_for_reader wait_for_leader wait_in_sync snapshot restore
         add_voter remove_voter allow deny set_quotas subscribe_client_metrics client_metrics stop_schema_registry
@@ -47,6 +47,7 @@ MEMBERS = _table({
     "SchemaRegistryServer": "url start stop set_users",
     "Record": "topic partition offset timestamp_ms key value headers",
     "MissedRange": "topic partition start_offset end_offset reason was_sent cause",
+    "Duplicate": "record first client_id reason cause",
     "PartitionState": "topic partition leader leader_epoch partition_epoch replicas isr elr replica_states",
     "ReplicaState": "log_start_offset log_end_offset high_watermark last_stable_offset",
     "Overview": "cluster_id controller metadata_offset brokers topics timestamp_ms controllers quorum_problem",
@@ -71,7 +72,7 @@ MEMBERS = _table({
     "sim.Result": "error value hash virtual simulation details violations timeline picture sentence text story",
     "sim.Simulation": """
         cluster seed rng down_at_once faults config topics network on_fault bootstrap_servers brokers broker add_broker
-        host now sleep wait_until standstill note violated acked records lost_records committed_by missed_records
+        host now sleep wait_until standstill note violated acked records lost_records committed_by missed_records duplicate_records
         check converged at chaos calm""",
     "sim.Host": "network name endpoint disk powered up spawn start crash restart pause resume busy signal clock_skew",
     "sim.BrokerHost": """

@@ -213,6 +213,7 @@ members. Everything else is internal, even without an underscore. Import the typ
 RESULTS = [
     "Record",
     "MissedRange",
+    "Duplicate",
     "PartitionState",
     "ReplicaState",
     "Overview",

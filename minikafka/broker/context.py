@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from minikafka.broker.broker import Broker
+    from minikafka.broker.clients.writes import Write
     from minikafka.broker.shared_rounds import SharedRound
     from minikafka.core.base.ids import Offset, TopicPartition
     from minikafka.core.metadata.image import MetadataImage
@@ -43,6 +44,8 @@ class RequestContext(Struct):
         former_image: the metadata that a client gets because it has lost a race; see `races`.
         former_end_offsets: the same for the end offsets of partitions.
         shared_round: the round of replication that this Produce request may join.
+        sent_ms: as `received_ms`, but before a fault has held the request; 0 if none has.
+        writes: collects the batches of a Produce request, until the history of clients learns of its response.
     """
 
     broker: Broker
@@ -61,6 +64,8 @@ class RequestContext(Struct):
     former_image: MetadataImage | None = None
     former_end_offsets: Mapping[TopicPartition, Offset] | None = None
     shared_round: SharedRound | None = None
+    sent_ms: int = 0
+    writes: list[Write] | None = None
 
     @property
     def image(self) -> MetadataImage:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from minikafka.broker.leader_watch import LeaderWatch
 from minikafka.core.base.event_reasons import ControllerReason
-from minikafka.core.base.events import ControllerChanged, Event, RetentionApplied
+from minikafka.core.base.events import ControllerChanged, Event
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
 
@@ -27,8 +27,10 @@ logger = BrokerLogger("minikafka.events")
 
 EVENTS_MAX = 50_000
 """Enough for a broker with 10,000 partitions that fails and returns."""
-DELETIONS_MAX = 2_000
-"""Retention never stops, so its events have a limit of their own. Beyond it, the older half is dropped."""
+FLOOD_MAX = 2_000
+"""Each of `_FLOODING_KINDS` has this limit of its own. Beyond it, the older half of its events is dropped."""
+_FLOODING_KINDS = ("retention", "commit", "order")
+"""Retention never stops, and a client can cause the others with each request."""
 
 
 class ReplicaKnowledge:
@@ -79,7 +81,7 @@ class EventHistory:
         self.knowledge = knowledge or ReplicaKnowledge()
         self.leaders = LeaderWatch()
         self._wall_ms = wall_ms
-        self._deletion_count = 0
+        self._flood_counts = dict.fromkeys(_FLOODING_KINDS, 0)
         self._proposals: dict[TopicPartition, list[_Proposal]] = {}
 
     def record(self, *events: Event) -> None:
@@ -90,10 +92,12 @@ class EventHistory:
         timed = [replace(event, time_ms=time_ms) for event in events]
         if self.start_ms is None:
             self.start_ms = time_ms
-        self._deletion_count += sum(isinstance(event, RetentionApplied) for event in timed)
+        for event in timed:
+            if event.kind in self._flood_counts:
+                self._flood_counts[event.kind] += 1
         total = len(self.events) + len(timed)
-        if self._deletion_count > DELETIONS_MAX:
-            self._keep_latest_deletions([*self.events, *timed])
+        if floods := [kind for kind, count in self._flood_counts.items() if count > FLOOD_MAX]:
+            self._keep_latest_of_kinds(floods, [*self.events, *timed])
         else:
             self.events.extend(timed)
         self.dropped += total - len(self.events)
@@ -103,15 +107,13 @@ class EventHistory:
         for listener in self.listeners:
             listener(timed)
 
-    def _keep_latest_deletions(self, events: Sequence[Event]) -> None:
-        places = [index for index, event in enumerate(events) if isinstance(event, RetentionApplied)]
-        kept = places[-DELETIONS_MAX // 2 :]
-        self._deletion_count = len(kept)
-        rest = (
-            event for index, event in enumerate(events) if not isinstance(event, RetentionApplied) or index >= kept[0]
-        )
+    def _keep_latest_of_kinds(self, kinds: Sequence[str], events: Sequence[Event]) -> None:
+        for kind in kinds:
+            kept = [index for index, event in enumerate(events) if event.kind == kind][-FLOOD_MAX // 2 :]
+            self._flood_counts[kind] = len(kept)
+            events = [event for index, event in enumerate(events) if event.kind != kind or index >= kept[0]]
         # A new deque, because another thread may be copying the present one.
-        self.events = deque(rest, maxlen=EVENTS_MAX)
+        self.events = deque(events, maxlen=EVENTS_MAX)
 
     def record_new_controller(self, event: ControllerChanged) -> None:
         """Add the election of a controller."""
@@ -146,7 +148,8 @@ class EventHistory:
     def clear(self) -> None:
         """Remove all events, and count seconds from now on."""
         self.events.clear()
-        self.dropped = self._deletion_count = 0
+        self.dropped = 0
+        self._flood_counts = dict.fromkeys(_FLOODING_KINDS, 0)
         self.start_ms = self._wall_ms()
 
     def forget_proposals(self) -> None:

@@ -10,6 +10,7 @@ from typing import Generic, TypeVar
 
 from msgspec import Struct
 
+from minikafka.broker.clients.writes import Write
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import DelayedOperation, Purgatory
 from minikafka.core.base.deferred import Deferred
@@ -27,13 +28,13 @@ class PendingAck(Struct):
     Attributes:
         leader: the leader that has appended them, or a later one of the same tenure.
         required_offset: the high watermark at which all of them are committed.
-        results: their entries in the responses, which have no error until `fail` sets one.
+        results: their entries in the responses and in the history of clients, which have no error until `fail` sets one.
     """
 
     partition: Partition
     leader: PartitionLeader
     required_offset: Offset
-    results: list[ProducePartitionResult]
+    results: list[ProducePartitionResult | Write]
 
     def is_complete(self) -> bool:
         """Return True if the outcome is known; a failure is then in the results."""

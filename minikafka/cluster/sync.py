@@ -326,6 +326,7 @@ class Cluster(Blocking):
     lost_records = as_blocking_method(AsyncCluster.lost_records)
     committed_by = as_blocking_method(AsyncCluster.committed_by)
     missed_records = as_blocking_method(AsyncCluster.missed_records)
+    duplicate_records = as_blocking_method(AsyncCluster.duplicate_records)
     log_bytes = as_blocking_method(AsyncCluster.log_bytes)
     overview = as_blocking_method(AsyncCluster.overview)
     status = as_blocking_method(AsyncCluster.status)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Hashable, Mapping, Sequence
 from functools import partial
 from inspect import isawaitable, iscoroutine
 from typing import Any
@@ -16,6 +16,7 @@ from typing import Any
 from minikafka.cluster.brokers import WrongBrokerState
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_broker_id
+from minikafka.cluster.duplicates.duplicate import Duplicate
 from minikafka.cluster.faults.broker_changes import apply_restart_overrides
 from minikafka.cluster.faults.request_faults import IS_RANDOM_FAULT
 from minikafka.cluster.forwarding import forward_with_broker_id
@@ -496,6 +497,15 @@ class Simulation:
             group: the group id.
         """
         return self.cluster.missed_records(group)
+
+    def duplicate_records(self, topic: str, by: Callable[[Record], Hashable] | None = None) -> list[Duplicate]:
+        """Return the records that equal an earlier one, with their reasons; see `AsyncCluster.duplicate_records`.
+
+        Args:
+            topic: name of the topic.
+            by: a function of a record whose result is compared instead of the key and the value.
+        """
+        return self.cluster.duplicate_records(topic, by)
 
     def _read_cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
         """Return the result of `read`. It is cached for the duration of one call of `check`."""

@@ -20,7 +20,7 @@ from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.broker.shared_rounds import InstantFollowers, SharedRound
-from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError, QuorumDataLost
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.wire.codec import RequestHeader, decode_header, decode_request, encode_response
@@ -92,6 +92,7 @@ class Dispatcher:
                     connection.link.identify(connection.client_id)
                 if self._links.has_client_links:
                     handle = partial(self.on_frame, frame, connection, slot, listener=listener, has_crossed_link=True)
+                    slot.linked_ms = self._broker.clock.monotonic_ms()
                     connection.receive_over_link(handle, len(frame))
                     return
             key, version = header.api_key, header.api_version
@@ -117,6 +118,10 @@ class Dispatcher:
             authorizer=None if from_broker else self.authorizer,
             connection_record_id=connection.record_id,
         )
+        if key == ApiKey.PRODUCE and connection.record_id:
+            context.writes = slot.receipts = []
+            transit = connection.transit
+            context.sent_ms = slot.linked_ms if transit is None else context.received_ms - transit.waited_ms()
         self._handle_decoded_frame(header, request, context, connection, slot, frame)
 
     def _handle_decoded_frame(
@@ -199,6 +204,7 @@ class Dispatcher:
                 break
             header, request = decoded
             frame, slot = following, connection.take_frame(following)
+            context.writes = slot.receipts = []
 
         def respond_in_order() -> None:
             for handled in joined:
@@ -257,9 +263,17 @@ class Dispatcher:
         now_ms = self._broker.clock.monotonic_ms()
         context = RequestContext(self._broker, version, client_id, 0, now_ms, from_broker)
         registration = REGISTERED[api_key]
-        if from_broker or client_id == MANAGEMENT_CLIENT:
-            return self._handle_request_object(registration, request, context)
-        return self._call_for_in_process_client(registration, request, context)
+        is_client = not from_broker and client_id != MANAGEMENT_CLIENT
+        handle = self._call_for_in_process_client if is_client else self._handle_request_object
+        if api_key != ApiKey.PRODUCE:
+            return handle(registration, request, context)
+        writes = context.writes = []
+
+        def note_response(response: Any) -> Any:
+            self._clients.writes.on_answered(writes)
+            return response
+
+        return map_deferred(handle(registration, request, context), note_response)
 
     def _handle_request_object(
         self, registration: Registration, request: Any, context: RequestContext

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 from msgspec import structs
 
+from minikafka.broker.apis.refused_writes import note_faulty_produce
 from minikafka.broker.apis.registry import CloseConnection, Registration
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import Alarm, Condition, wait_for
@@ -125,6 +126,8 @@ class FaultInjector:
         answer = (
             self._broker.work.spawn(self._run_with_delays(faulty)) if waits else self._run_and_inject_faults(faulty)
         )
+        if faulty.api_key == ApiKey.PRODUCE and faulty.request.acks:
+            answer = _note_outcome_of_produce(answer, faulty, was_held=waits)
         if connection is None or injection.dropped:
             return answer
         return self._unmute_after_response(answer, faulty)
@@ -158,8 +161,8 @@ class FaultInjector:
         for fault in faulty.injection.faults_holding_request(after_handler=False):
             if fault.drops_held:
                 faulty.injection.dropped = fault.rule
-        now_ms = self._broker.clock.monotonic_ms()
-        late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms))
+        now_ms, sent_ms = self._broker.clock.monotonic_ms(), faulty.context.sent_ms or faulty.context.received_ms
+        late = replace(faulty, context=structs.replace(faulty.context, received_ms=now_ms, sent_ms=sent_ms))
         value = await wait_for(self._run_and_inject_faults(late))
         await self._wait_for_delays_and_holds(faulty.injection, after_handler=True)
         return value
@@ -258,6 +261,24 @@ class FaultInjector:
             ):
                 target.cached_high_watermark = -1
                 session.dirty[key] = target
+
+
+def _note_outcome_of_produce(answer: Deferred[Any], faulty: FaultyRequest, *, was_held: bool) -> Deferred[Any]:
+    later: Deferred[Any] = Deferred()
+
+    def note_and_pass_on(done: Deferred[Any]) -> None:
+        try:
+            response = done.result()
+        except BaseException as error:  # noqa: BLE001 - passed on to the listener
+            note_faulty_produce(faulty.request, None, faulty.context, was_held=was_held)
+            faulty.context.broker.clients.writes.on_answered(faulty.context.writes or ())
+            later.set_exception(error)
+            return
+        note_faulty_produce(faulty.request, response, faulty.context, was_held=was_held)
+        later.set_result(response)
+
+    answer.on_done(note_and_pass_on)
+    return later
 
 
 def _fails_whole_request(error: InjectedError, key: ApiKey, version: int) -> bool:

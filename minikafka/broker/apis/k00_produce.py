@@ -35,7 +35,9 @@ from minikafka.broker.apis.produce_transactions import (
     has_transactional_batch,
     verify_transactions,
 )
+from minikafka.broker.apis.refused_writes import note_refusal
 from minikafka.broker.apis.registry import CloseConnection, api_handler
+from minikafka.broker.clients.writes import Write
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import TransactionUnverified, UnverifiedTransaction
 from minikafka.broker.partition import Partition
@@ -204,7 +206,7 @@ def _append_and_respond(
         results = []
         for data in topic.partitions:
             try:
-                partition, leader, info = _append_partition_batch(name, data, request.acks, context, refusals)
+                partition, leader, info, write = _append_partition_batch(name, data, request.acks, context, refusals)
             except KafkaError as error:
                 is_refused = True
                 result = _refuse_batch(name, data, error, context)
@@ -216,7 +218,7 @@ def _append_and_respond(
                 result = ProducePartitionResult(
                     data.index, 0, info.base_offset, info.log_append_time_ms, info.log_start_offset
                 )
-                pending.append(PendingAck(partition, leader, info.last_offset + 1, [result]))
+                pending.append(PendingAck(partition, leader, write.end, [result, write]))
             results.append(result)
         response.topics.append(ProduceTopicResult(topic.name, topic.topic_id, results))
     if request.acks == 0:
@@ -231,7 +233,7 @@ def _append_and_respond(
 
 def _append_partition_batch(
     name: str | None, partition_data: ProducePartition, acks: int, context: RequestContext, refusals: Refusals
-) -> tuple[Partition, PartitionLeader, AppendInfo]:
+) -> tuple[Partition, PartitionLeader, AppendInfo, Write]:
     """Append one partition's batch, and return where it is; raise KafkaError if it is rejected."""
     broker = context.broker
     if name is None:
@@ -261,11 +263,12 @@ def _append_partition_batch(
     if config.compression_type != "producer":
         batch = _recompress_for_topic(batch, config)
     info = leader.append(batch, acks, now_timestamp_ms)
+    write = broker.clients.writes.on_appended(partition, batch, info, acks, context)
     if info.duplicate:
         _record_write_not_stored("duplicate", name, partition_data, context)
     else:
         broker.replicas.on_appended(partition, acks, announces=shared is None or partition not in shared.acks)
-    return partition, leader, info
+    return partition, leader, info, write
 
 
 def _record_write_not_stored(
@@ -335,6 +338,7 @@ def _refuse_batch(
     if error.code in _EVENT_REASONS:
         expected = error.expected if isinstance(error, OutOfOrderSequence) else None
         _record_write_not_stored(_EVENT_REASONS[error.code], name, partition_data, context, expected)
+    note_refusal(name, partition_data, error.code, context)
     result = ProducePartitionResult(partition_data.index, error.code)
     if isinstance(error, TransactionUnverified) or error.code in _EXPLAINED:
         result.error_message = error.message

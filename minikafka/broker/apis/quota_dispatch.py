@@ -60,6 +60,7 @@ class _ThrottledResponseSlot(ResponseSlot):
         self.started_s = started_s
         self.busy_s: float | None = None
         self.throttle_ms = 0
+        self.linked_ms = slot.linked_ms
         self._slot = slot
         self._call_later = pause
         self._mutes = False
@@ -67,6 +68,7 @@ class _ThrottledResponseSlot(ResponseSlot):
     def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response; unmute the connection, now or later."""
         self.done = True
+        self._slot.receipts = self.receipts
         self._slot.set_response(buffers)
         if self.throttle_ms:
             self.mute_connection()

@@ -15,6 +15,7 @@ from minikafka.broker.clients.connections import (
     Membership,
     put_newest,
 )
+from minikafka.broker.clients.writes import WriteLedger
 from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT, Connection
 from minikafka.broker.net.connection_log import CLOSED_MAX, ConnectionLog
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
@@ -44,6 +45,7 @@ class ClientHistory:
         log: the connections as `cluster.connections` shows them.
         connections: what the same connections have done, by their ids.
         in_process: what the calls from within this process have done, by client id.
+        writes: the latest writes, which are a ledger of their own.
         watchers: one for each service of the cluster. Other threads change the list, so iterate over a copy.
         staggers_starts: False if no OffsetFetch may wait for a namesake.
         restored_ms: the time of the last restore.
@@ -58,6 +60,7 @@ class ClientHistory:
         self.log = ConnectionLog(wall_ms, self)
         self.connections: dict[int, ClientConnection] = {}
         self.in_process: dict[str, ClientConnection] = {}
+        self.writes = WriteLedger(steady_ms, self._can_respond)
         self.watchers: list[CoordinatorWatcher] = []
         self.staggers_starts = True
         self.restored_ms = -1
@@ -102,11 +105,16 @@ class ClientHistory:
         """Return the connections that the brokers still have."""
         return [self.connections[each.record_id] for each in self.log.open_connections()]
 
+    def _can_respond(self, record_id: int) -> bool:
+        connection = self.connections.get(record_id)
+        return connection is not None and connection.socket is not None and connection.socket.can_respond
+
     # --- connections ---
 
     def on_opened(self, broker: int, socket: Connection) -> None:
         """Add a connection that a broker has accepted."""
         self.connections[socket.record_id] = ClientConnection(socket.record_id, broker, socket, self._steady_ms())
+        socket.on_delivered = self.writes.on_answered
 
     def on_closed(self, socket: Connection, reason: str, *, with_broker: bool) -> None:
         """Note the end of a connection."""
@@ -114,6 +122,7 @@ class ClientHistory:
         connection.socket = connection.waiting_fetch = None
         connection.closed_ms, connection.has_left = self._steady_ms(), reason in (CLOSED_BY_CLIENT, RESET_BY_CLIENT)
         connection.has_lost_broker = with_broker and not connection.has_left
+        self.writes.on_connection_ended(connection.broker, connection.id)
         for consumer in (*connection.consumers.values(), *connection.owners.values()):
             if consumer.is_gone:
                 self.ledger.claims.withdraw(consumer)

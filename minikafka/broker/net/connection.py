@@ -17,7 +17,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from struct import Struct
-from typing import Protocol, TypeAlias, cast
+from typing import Any, Protocol, TypeAlias, cast
 
 from minikafka.broker.net.client_link import HELD_BYTES_MAX, ClientLink
 from minikafka.broker.net.descriptors import ensure_spare_descriptors
@@ -94,15 +94,22 @@ class _Departure:
 
 
 class ResponseSlot:
-    """The place of one response in the order of its connection."""
+    """The place of one response in the order of its connection.
 
-    __slots__ = ("api_key", "buffers", "connection", "done")
+    Attributes:
+        receipts: what `Connection.on_delivered` gets once the client has the response.
+        linked_ms: the monotonic time at which a faulty link took the request; 0 if none did.
+    """
+
+    __slots__ = ("api_key", "buffers", "connection", "done", "linked_ms", "receipts")
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
         self.api_key: int | None = None
         self.buffers: Sequence[Buffer] = ()
         self.done = False
+        self.receipts: list[Any] | None = None
+        self.linked_ms = 0
 
     def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response, length included; empty if the request has none (acks=0)."""
@@ -121,6 +128,20 @@ class ResponseSlot:
     def close_instead_of_responding(self, reason: str = "") -> None:
         """Close the connection instead of responding, after the responses to earlier requests."""
         self.connection.close_after_earlier_responses(self, reason)
+
+
+class Transit(Protocol):
+    """What a simulated network knows about one end of a connection, as `get_extra_info("transit")`."""
+
+    @property
+    def has_peer_left(self) -> bool:
+        """True if the other end is closed, even if this one cannot have noticed."""
+
+    def waited_ms(self) -> int:
+        """Return how long ago the other end wrote the bytes that were read last."""
+
+    def call_when_read(self, step: Callable[[], None]) -> None:
+        """Call `step` if the other end reads all that was written so far."""
 
 
 class FrameHandler(Protocol):
@@ -151,10 +172,14 @@ class Connection(asyncio.BufferedProtocol):
         client_has_left: True if the client has closed or reset the socket.
         on_made: called once when the connection is open; may be None.
         on_refused: called by `close_for_client_error`; may be None.
+        on_delivered: gets the receipts of the responses that reach the client; may be None.
+        transit: None on a real socket.
         session: the authenticated state of the client.
     """
 
     record_id = 0
+    on_delivered: Callable[[list[Any]], None] | None = None
+    transit: Transit | None = None
 
     def __init__(
         self,
@@ -242,12 +267,19 @@ class Connection(asyncio.BufferedProtocol):
         is_delayed = link is not None and bool(link.request_bytes or (self._slots and link.holds_responses))
         return is_delayed or self._is_silent or self.client_has_left
 
+    @property
+    def can_respond(self) -> bool:
+        """False if no response can reach the client any more."""
+        has_left = self.client_has_left or (self.transit is not None and self.transit.has_peer_left)
+        return not (has_left or self.closed or self.close_reason)
+
     # called by asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         # The transports of uvloop have the methods of this class, and do not inherit from it.
         self._transport = transport = cast("asyncio.Transport", transport)
         self._writer = SocketWriter.create_if_plain_socket(transport)
+        self.transit = transport.get_extra_info("transit")
         peer = transport.get_extra_info("peername")
         if peer:
             self.peer_host = str(peer[0])
@@ -540,7 +572,10 @@ class Connection(asyncio.BufferedProtocol):
         if self._writer is not None:
             self._writer.flush_to_transport()
         while self._slots and self._slots[0].done and self._transport is not None:
-            self._transport.write(b"".join(self._slots.popleft().buffers))
+            slot = self._slots.popleft()
+            self._transport.write(b"".join(slot.buffers))
+            if slot.receipts and not self.client_has_left:
+                self._report_delivery(slot.receipts)
         end_socket()
 
     def _close_socket(self) -> None:
@@ -644,15 +679,15 @@ class Connection(asyncio.BufferedProtocol):
         Unwritten responses need little memory: they refer to batches of the log.
         """
         slots = self._slots
-        while slots and slots[0].done and not self._writing_paused and not self.closed:
-            if self._held:
-                break
-            buffers = list(slots.popleft().buffers)
+        while slots and slots[0].done and not (self._writing_paused or self.closed or self._held):
+            slot = slots.popleft()
+            buffers, receipts = list(slot.buffers), slot.receipts or []
             size = 0
             while slots and slots[0].done and size < WRITE_BYTES:
-                more = slots.popleft().buffers
-                size += sum(map(len, more))
-                buffers += more
+                slot = slots.popleft()
+                size += sum(map(len, slot.buffers))
+                buffers += slot.buffers
+                receipts += slot.receipts or ()
             if buffers and self._transport is not None and not self.client_has_left:
                 if len(buffers) == 1:
                     self._transport.write(buffers[0])
@@ -665,10 +700,20 @@ class Connection(asyncio.BufferedProtocol):
                     # Some releases of CPython 3.12 and 3.13 omit this call after `writelines`,
                     # and queue without limit for a client that does not read.
                     getattr(self._transport, "_maybe_pause_protocol", _do_nothing)()
+                if receipts:
+                    self._report_delivery(receipts)
         if self._last is not None and slots and slots[0] is self._last:
             self.close(self._reason_of_last)
         elif self._reading_paused:
             self._pause_or_resume_reading()
+
+    def _report_delivery(self, receipts: list[Any]) -> None:
+        if self.on_delivered is None:
+            return
+        if self.transit is None:
+            self.on_delivered(receipts)
+        else:
+            self.transit.call_when_read(partial(self.on_delivered, receipts))
 
     def _split_frames(self) -> None:
         """Split the read buffer into frames, and move an incomplete one to its start."""

@@ -282,6 +282,7 @@ class Node:
 
     def fail_pending_calls(self) -> None:
         """Fail all pending calls to this broker with ChannelClosed."""
+        self.broker.clients.writes.on_connection_ended(self.node_id, 0)
         for waiter in tuple(self._callers):
             if not waiter.done():
                 waiter.set_exception(ChannelClosed(f"broker {self.node_id} has stopped"))
@@ -482,6 +483,7 @@ class Node:
         if self._resumed is not None:
             self._resumed.set()
             self._resumed = None
+            self.broker.clients.writes.on_resumed(self.node_id)
             for server in self._servers():
                 server.resume_io()
             self._environment.network.links.resume_traffic(self.node_id)

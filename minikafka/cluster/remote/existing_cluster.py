@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn, Self
@@ -18,6 +18,8 @@ from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
+from minikafka.cluster.duplicates.duplicate import Duplicate
+from minikafka.cluster.duplicates.finder import find_duplicates
 from minikafka.cluster.forwarding import refuse_client_method
 from minikafka.cluster.listeners.cluster_listeners import parse_security_protocol
 from minikafka.cluster.open_services import close_services, first_failure, services_of
@@ -326,6 +328,10 @@ class ExistingCluster:
         """Return the committed records of a topic, ordered by partition and offset."""
         self._catch_up([topic])
         return self._reader.records(topic, partition, isolation)
+
+    def duplicate_records(self, topic: str, by: Callable[[Record], Hashable] | None = None) -> list[Duplicate]:
+        """Return the records that equal an earlier one. Their reasons are unknown."""
+        return find_duplicates(self.records(topic), by)
 
     def client(self, *, client_id: str | None = None) -> SyncClient:
         """Return a client that sends one request for each call and never retries."""

@@ -31,6 +31,8 @@ TruncationReason: TypeAlias = Literal["divergence", "disk"]
 LossReason: TypeAlias = Literal["failover", "stale_leader", "unflushed", "wiped", "damaged", "returned"]
 RetentionReason: TypeAlias = Literal["age", "size"]
 ProducerReason: TypeAlias = Literal["duplicate", "out_of_order", "fenced"]
+OrderReason: TypeAlias = Literal["overtaken", "partitions"]
+CommitReason: TypeAlias = Literal["backwards"]
 RebalanceReason: TypeAlias = Literal[
     "join", "leave", "session_timeout", "rebalance_timeout", "subscription", "topics", "rejoin", "coordinator"
 ]
@@ -50,6 +52,8 @@ REASONS: dict[str, tuple[str, ...]] = {
     "loss": get_args(LossReason),
     "retention": get_args(RetentionReason),
     "producer": get_args(ProducerReason),
+    "order": get_args(OrderReason),
+    "commit": get_args(CommitReason),
     "rebalance": get_args(RebalanceReason),
     "transaction": get_args(TransactionReason),
     "expiry": get_args(ExpiryReason),

@@ -16,6 +16,7 @@ from minikafka.core.base import event_reasons as reasons
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, ProducerId, TopicPartition
 from minikafka.core.base.words import (
     escape_control_characters,
+    format_client,
     format_count,
     format_list,
     format_member,
@@ -147,6 +148,28 @@ class TopicDeleted(TopicEvent, frozen=True, kw_only=True):
 
     def _describe(self) -> str:
         return f"topic {self.topic} was deleted"
+
+
+class PartitionsAdded(Event, frozen=True, kw_only=True):
+    """A topic got more partitions, so that a key can move to another one.
+
+    Attributes:
+        partitions: the new number of partitions.
+        previous: the former number.
+    """
+
+    _kind = "order"
+    reason: reasons.OrderReason
+    partitions: int
+    previous: int
+
+    @property
+    def is_routine(self) -> bool:
+        """True: this is never the consequence of a fault."""
+        return True
+
+    def _describe(self) -> str:
+        return f"topic {self.topic} grew from {self.previous} to {self.partitions} partitions, so its keys can move"
 
 
 # --- partitions ------------------------------------------------------------------------------
@@ -460,6 +483,35 @@ class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
         return f"producer {self.producer_id} {write}{expected}"
 
 
+class BatchOvertaken(PartitionEvent, frozen=True, kw_only=True):
+    """A batch was refused with a retriable error, and the leader `broker` stored later records of its producer first.
+
+    Attributes:
+        count: the number of refused records.
+        error: the name of the error; NETWORK_EXCEPTION if a fault closed the connection.
+        offset: the offset of the first later record.
+    """
+
+    _kind = "order"
+    reason: reasons.OrderReason
+    client_id: str | None
+    count: int
+    error: str
+    offset: Offset
+
+    def detail(self) -> str:
+        """Return the refused records, and where the later ones begin."""
+        return f"{self._describe_refusal(format_count(self.count, 'record'))}, from offset {self.offset} on"
+
+    def summary(self) -> str:
+        """Return the client and the error."""
+        return self._describe_refusal("records")
+
+    def _describe_refusal(self, records: str) -> str:
+        client = format_client(self.client_id)
+        return f"a batch with {records} of {client} was refused with {self.error}, and later ones overtook it"
+
+
 # --- coordinators ----------------------------------------------------------------------------
 
 _NAMED_MAX = 3
@@ -491,6 +543,34 @@ class RebalanceStarted(Event, frozen=True, kw_only=True):
         trigger = reasons.describe_rebalance_trigger(self.reason, f"member {name}" if name else "a member")
         because = f", with the reason {self.member_reason!r}" if self.member_reason else ""
         return f"group {self.group} began a rebalance: {trigger}{because}"
+
+
+class CommitWentBack(Event, frozen=True, kw_only=True):
+    """A member or a transaction committed a lower offset than `group` had. `broker` is the coordinator.
+
+    Attributes:
+        previous: the former offset.
+        member_id: None if a transaction has named no member.
+    """
+
+    _kind = "commit"
+    reason: reasons.CommitReason
+    offset: Offset
+    previous: Offset
+    client_id: str | None
+    member_id: str | None
+
+    @property
+    def is_routine(self) -> bool:
+        """True: it also follows a deliberate seek."""
+        return True
+
+    def _describe(self) -> str:
+        name = f"a transaction of {format_client(self.client_id)}"
+        if self.member_id is not None:
+            name = f"member {format_member(self.client_id, self.member_id)}"
+        change = f"in {self.topic}-{self.partition} went back from {self.previous} to {self.offset}"
+        return f"the committed offset of group {self.group} {change}, by a commit of {name}"
 
 
 class TransactionAborted(Event, frozen=True, kw_only=True):

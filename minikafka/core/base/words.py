@@ -50,6 +50,11 @@ def short_member_id(member_id: str) -> str:
     return member_id[:8] if re.fullmatch(_BASE64_UUID, member_id) else member_id
 
 
+def format_client(client_id: str | None) -> str:
+    """Return `client shop`, or `a client without an id`."""
+    return f"client {client_id}" if client_id else "a client without an id"
+
+
 def format_member(client_id: str | None, member_id: str) -> str:
     """Return the name of a group member in reports and events: `rdkafka (fbca1790)`."""
     return f"{client_id} ({short_member_id(member_id)})" if client_id else short_member_id(member_id)

@@ -13,6 +13,7 @@ from minikafka.core.base.events import (
     IsrChanged,
     LeaderChanged,
     PartitionAdded,
+    PartitionsAdded,
     ReplicasChanged,
     TopicAdded,
     TopicDeleted,
@@ -37,6 +38,10 @@ def describe_changes(old: MetadataImage, new: MetadataImage, delta: MetadataDelt
         partition_count = len(topic.partitions)
         events.append(TopicAdded(reason=reason, topic=name, topic_id=str(topic.topic_id), partitions=partition_count))
     created = set(delta.topics_created)
+    grown = (each.topic for each in delta.partitions_changed if each.topic not in created and not old.partition(each))
+    for name in sorted(set(grown)) if reason == "request" else ():
+        previous, count = len(old.topics[name].partitions), len(new.topics[name].partitions)
+        events.append(PartitionsAdded(reason="partitions", topic=name, partitions=count, previous=previous))
     # Readers look for their own topics first.
     for partition in sorted(delta.partitions_changed, key=lambda name: is_internal_topic(name.topic)):
         before = None if partition.topic in created else old.partition(partition)

@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.faults import DropIdle
 from minikafka.sim.engine.hosts import NS, SimHandle
+from minikafka.sim.engine.pipe_reads import PipeReads
 from minikafka.sim.engine.servers import Address, FakeSocket
 
 if TYPE_CHECKING:
@@ -59,6 +60,7 @@ class Pipe:
 
     Attributes:
         room: how many bytes the kernels accept now.
+        reads: how far the application at `target` has read.
     """
 
     __slots__ = (
@@ -75,6 +77,7 @@ class Pipe:
         "_sent",
         "_target_host",
         "_there",
+        "reads",
         "room",
         "source",
         "target",
@@ -94,6 +97,7 @@ class Pipe:
         self._early: dict[int, tuple[str, bytes]] = {}
         self._last_ns = network.loop.now_ns
         self.room = WINDOW_BYTES
+        self.reads = PipeReads()
         self._credit = 0
         self._retrying_since: int | None = None
         self._attempt = 0
@@ -174,6 +178,7 @@ class Pipe:
 
     def on_bytes_read(self, count: int) -> None:
         """Free the buffer space of `count` bytes that the receiving application has read."""
+        self.reads.on_read(count)
         if self._back in self._cuts:
             self._credit += count
             self._start_retransmission_timer()
@@ -342,6 +347,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             data = bytes(data)
         network = self._network
         loop = self._loop
+        self.pipe.reads.on_written(len(data), loop.now_ns)
         if self._tls:
             network.record("tx", f"{self.label} tls {len(data)}")
         else:
@@ -562,7 +568,23 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         """Return an address or the socket; for "fault", the one that has ended the connection."""
         if name == "fault" and self.pipe.exceeds_idle_limit():
             default = DropIdle.reason
+        elif name == "transit":
+            default = self
         return self._extra.get(name, default)
+
+    @property
+    def has_peer_left(self) -> bool:
+        """True if the other end is closed, even if this one cannot have noticed."""
+        return self.pipe.target.gone or self.pipe.target.is_closing()
+
+    def waited_ms(self) -> int:
+        """Return how long ago the other end wrote the bytes that were read last."""
+        return int(self._loop.now_ns - self.pipe.target.pipe.reads.written_ns) * 1000 // NS
+
+    def call_when_read(self, step: Callable[[], None]) -> None:
+        """Call `step` if the other end reads all that was written so far."""
+        if not self._closing and self.incarnation.alive:
+            self.pipe.reads.call_when_read(step)
 
     def set_fault_reason(self, fault: str) -> None:
         """Name the first fault that ends the connection, for `get_extra_info("fault")`."""

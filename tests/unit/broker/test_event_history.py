@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from minikafka.broker.event_history import DELETIONS_MAX, EVENTS_MAX, EventHistory
+from minikafka.broker.event_history import EVENTS_MAX, FLOOD_MAX, EventHistory
 from minikafka.core.base.events import BrokerChanged, ControllerChanged, RebalanceStarted, RetentionApplied
 from minikafka.core.log.epoch_cache import EpochCache
 from tests.support.logs import own_messages, own_records
@@ -58,7 +58,7 @@ def test_deletions_by_retention_push_no_other_event_out(at_once):
         history.record(*deletions[start : start + at_once])
     first, *kept = history.events
     assert first == FENCED
-    assert DELETIONS_MAX // 2 <= len(kept) <= DELETIONS_MAX
+    assert FLOOD_MAX // 2 <= len(kept) <= FLOOD_MAX
     assert (deletions[-len(kept) :], history.dropped) == (kept, len(deletions) - len(kept))
 
 

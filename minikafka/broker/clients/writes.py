@@ -1,0 +1,236 @@
+"""The latest writes of clients, and what became of their responses. Times are steady.
+
+A write is the range of offsets of one batch. Nothing is decoded here; `refusals.py` does that after a refusal.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection, Iterable
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias, TypeVar
+
+from msgspec import Struct
+
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
+
+if TYPE_CHECKING:
+    from minikafka.broker.clients.refusals import Overtaking, Refusals
+    from minikafka.broker.context import RequestContext
+    from minikafka.broker.ledgers import Restoration
+    from minikafka.broker.partition import Partition
+    from minikafka.core.log.segment import AppendInfo
+    from minikafka.core.records.batch import Batch
+
+WRITES_MAX = 50_000
+TROUBLED_MAX = 10_000
+"""The writes that went wrong are what explains a duplicate, so this many of them outlast the others."""
+OVERTAKINGS_MAX = 100
+SLOW_MS = 1_000
+_RESUMING_MS = 100
+"""A broker reads the requests that have waited during a pause within this time."""
+
+Trouble: TypeAlias = Literal["unacknowledged", "slow-response"]
+
+_Entry = TypeVar("_Entry", bound="Write | Overtaking")
+
+
+class Write(Struct, eq=False, gc=False):
+    """A batch that a leader has stored, or has recognized as an idempotent retry.
+
+    Attributes:
+        end: the exclusive end of its offsets.
+        epoch: the leader epoch of the stored batch. After a loss, other records have these offsets.
+        connection: the id in `cluster.connections`; 0 within this process.
+        sent_ms: when the request began to wait for the broker, as far as the cluster knows.
+        answered_ms: when the response reached the client; None until then.
+        error_code: the error in the response.
+        was_held: True if a fault has delayed the request or its response.
+    """
+
+    partition: TopicPartition
+    topic_id: TopicId
+    start: Offset
+    end: Offset
+    epoch: LeaderEpoch
+    client_id: str | None
+    broker: int
+    connection: int
+    is_idempotent: bool
+    sent_ms: int
+    answered_ms: int | None = None
+    error_code: int = 0
+    was_held: bool = False
+
+
+class SavedWrites(NamedTuple):
+    """The writes in a snapshot."""
+
+    latest: tuple[Write, ...] = ()
+    troubled: tuple[Write, ...] = ()
+    overtakings: tuple[Overtaking, ...] = ()
+
+
+class WriteLedger:
+    """The writes of a cluster: a `Ledger`.
+
+    Args:
+        can_respond: returns False if no response can reach the client of a connection any more.
+
+    Attributes:
+        latest: in the order of their appends.
+        troubled: the latest that were not acknowledged in time, and the idempotent retries.
+        overtakings: the latest refused batches that later ones have overtaken.
+    """
+
+    def __init__(self, steady_ms: Callable[[], int], can_respond: Callable[[int], bool]) -> None:
+        self.latest: deque[Write] = deque(maxlen=WRITES_MAX)
+        self.troubled: deque[Write] = deque(maxlen=TROUBLED_MAX)
+        self.overtakings: deque[Overtaking] = deque(maxlen=OVERTAKINGS_MAX)
+        self._steady_ms = steady_ms
+        self._can_respond = can_respond
+        self._waiting: dict[Write, Batch] = {}
+        self._refusals: Refusals | None = None
+        self._resumed_ms: dict[int, int] = {}
+
+    def trouble_of(self, write: Write) -> Trouble | None:
+        """Return None if a write was acknowledged in time, or its client has asked for no response."""
+        if write.error_code:
+            return "unacknowledged"
+        if write.answered_ms is None:
+            is_waiting = write in self._waiting and (not write.connection or self._can_respond(write.connection))
+            return "slow-response" if is_waiting else "unacknowledged"
+        return "slow-response" if write.was_held or write.answered_ms - write.sent_ms > SLOW_MS else None
+
+    @staticmethod
+    def delay_of(first: Write, retry: Write) -> Trouble | None:
+        """Return None if an idempotent retry has made up for a failed write in time."""
+        return "slow-response" if (retry.answered_ms or 0) - first.sent_ms > SLOW_MS else None
+
+    def suspects(self) -> list[Write]:
+        """Return the writes that may have a trouble."""
+        return [*self.troubled, *self._waiting]
+
+    # --- requests ---
+
+    def on_appended(
+        self, partition: Partition, batch: Batch, info: AppendInfo, acks: int, context: RequestContext
+    ) -> Write:
+        """Note a batch that a leader has accepted. The caller copies a later error of the response into the result."""
+        broker = context.broker
+        write = Write(
+            partition.topic_partition,
+            partition.topic_id,
+            info.base_offset,
+            info.last_offset + 1,
+            batch.leader_epoch,
+            context.client_id,
+            broker.node_id,
+            context.connection_record_id,
+            batch.producer_id >= 0,
+            (context.sent_ms or context.received_ms) - broker.clock.advanced_by_ms,
+        )
+        self.latest.append(write)
+        if acks and context.writes is not None:
+            self._waiting[write] = batch
+            context.writes.append(write)
+        else:
+            write.answered_ms = write.sent_ms
+        if info.duplicate:
+            write.epoch = partition.log.epochs.epoch_of(info.last_offset)
+            self.troubled.append(write)
+        if self._resumed_ms:
+            self._note_end_of_pause(write)
+        if self._refusals is not None:
+            self._compare_with_refusals(self._refusals, partition, batch, write, context)
+        return write
+
+    def _compare_with_refusals(
+        self, refusals: Refusals, partition: Partition, batch: Batch, write: Write, context: RequestContext
+    ) -> None:
+        overtakings = refusals.on_stored(partition.log, batch, write)
+        self.overtakings.extend(overtakings)
+        context.broker.replicas.events.record(*(each.event for each in overtakings))
+        if refusals.is_over(write.sent_ms):
+            self._refusals = None
+
+    def on_refused(self, partition: TopicPartition, batch: Batch, code: ErrorCode, context: RequestContext) -> None:
+        """Note a batch that was not appended, and that its producer may send again."""
+        if context.connection_record_id:  # a call within this process raises the error, and has nothing in flight
+            sent_ms = (context.sent_ms or context.received_ms) - context.broker.clock.advanced_by_ms
+            self._watch().on_refused(partition, batch, code, context.client_id, context.connection_record_id, sent_ms)
+
+    def _watch(self) -> Refusals:
+        if self._refusals is None:
+            from minikafka.broker.clients.refusals import Refusals  # few tests have a refusal
+
+            self._refusals = Refusals()
+        return self._refusals
+
+    def on_resumed(self, broker: int) -> None:
+        """Note the end of a pause, after which a broker reads the requests that have waited."""
+        self._resumed_ms[broker] = self._steady_ms()
+
+    def _note_end_of_pause(self, write: Write) -> None:
+        self._resumed_ms = {
+            key: at_ms for key, at_ms in self._resumed_ms.items() if write.sent_ms - at_ms < _RESUMING_MS
+        }
+        write.was_held = write.broker in self._resumed_ms and write.answered_ms is None
+
+    # --- responses ---
+
+    def on_answered(self, writes: Iterable[Write]) -> None:
+        """Note that the responses to some writes of one connection have reached its client together."""
+        now_ms, waiting = self._steady_ms(), self._waiting
+        slow_before_ms, is_held_up = now_ms - SLOW_MS, False
+        for write in writes:
+            write.answered_ms = now_ms
+            batch = waiting.pop(write, None)
+            if is_held_up or write.was_held or write.error_code or write.sent_ms < slow_before_ms:
+                # A broker handles the requests of a connection one by one, so the next ones have waited too.
+                write.was_held |= is_held_up
+                is_held_up = write.was_held or write.sent_ms < slow_before_ms
+                if batch is not None:
+                    self._add_troubled(write, batch)
+
+    def on_connection_ended(self, broker: int, connection: int) -> None:
+        """Note that the waiting writes of a connection get no response; 0 stands for the calls within this process."""
+        for write in [each for each in self._waiting if each.connection == connection and each.broker == broker]:
+            self._add_troubled(write, self._waiting.pop(write))
+
+    def _add_troubled(self, write: Write, batch: Batch) -> None:
+        self.troubled.append(write)
+        if write.connection and (write.error_code or write.answered_ms is None):
+            self._watch().on_unacknowledged(write, batch)
+
+    # --- snapshots ---
+
+    def save(self) -> SavedWrites:
+        """Return the writes so far. One that is waiting still learns its outcome."""
+        return SavedWrites(tuple(self.latest), tuple(self.suspects()), tuple(self.overtakings))
+
+    def restore(self, saved: SavedWrites, restoration: Restoration | None) -> None:
+        """Go back to a saved state."""
+        self.latest = deque(saved.latest, WRITES_MAX)
+        self.troubled = deque(saved.troubled, TROUBLED_MAX)
+        self.overtakings = deque(saved.overtakings, OVERTAKINGS_MAX)
+        self._waiting.clear()
+        self._resumed_ms.clear()
+        self._refusals = None
+
+    def merge(self, base: SavedWrites, before: SavedWrites, after: SavedWrites, topics: Collection[str]) -> SavedWrites:
+        """Return `base` with the writes that `after` has for some topics."""
+        return SavedWrites(
+            _take_topics(base.latest, after.latest, topics),
+            _take_topics(base.troubled, after.troubled, topics),
+            _take_topics(base.overtakings, after.overtakings, topics),
+        )
+
+    def close(self) -> None:
+        """Release the writes."""
+        self.restore(SavedWrites(), None)
+
+
+def _take_topics(old: Iterable[_Entry], new: Iterable[_Entry], topics: Collection[str]) -> tuple[_Entry, ...]:
+    kept = (each for each in old if each.partition.topic not in topics)
+    return (*kept, *(each for each in new if each.partition.topic in topics))

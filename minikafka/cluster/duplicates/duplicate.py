@@ -1,0 +1,65 @@
+"""A record that repeats an earlier one, and the words for its cause."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Literal, TypeAlias
+
+from msgspec import Struct
+
+from minikafka.cluster.views.partition_state import Record
+from minikafka.core.base.errors import ErrorCode
+
+if TYPE_CHECKING:
+    from minikafka.broker.clients.writes import Trouble, Write
+
+DuplicateReason: TypeAlias = Literal["unknown", "unacknowledged", "slow-response", "sent-again"]
+
+UNKNOWN_CAUSE = "the cluster has no history of the earlier write, so the cause is unknown"
+SENT_AGAIN_CAUSE = (
+    "the earlier write went well, so the application has written an equal record, "
+    "on purpose or because it has processed its input twice"
+)
+
+
+class Duplicate(Struct, frozen=True, gc=False):
+    """A record that equals an earlier one.
+
+    Args:
+        record: the copy.
+        first: the equal record that was written first.
+        client_id: the `client.id` of the copy's producer; None if the cluster has no history of that write.
+        reason: what the brokers saw of the write of the last equal record before the copy.
+        cause: a sentence for people, with the cure if there is one. Its wording may change in any release.
+    """
+
+    record: Record
+    first: Record
+    client_id: str | None
+    reason: DuplicateReason
+    cause: str
+
+    def __repr__(self) -> str:
+        record, first = self.record, self.first
+        return (
+            f"<Duplicate {record.topic}-{record.partition} offset {record.offset} "
+            f"of {first.topic}-{first.partition} offset {first.offset}: {self.reason}>"
+        )
+
+
+def describe_cause(write: Write, trouble: Trouble) -> str:
+    """Return what went wrong with a write whose records came again, and the cure."""
+    if trouble == "slow-response":
+        problem = "but its response was slow"
+    elif write.error_code in (ErrorCode.NONE, ErrorCode.NETWORK_EXCEPTION):
+        problem = "but not acknowledged, because its response was lost"
+    else:
+        problem = f"but not acknowledged, because its response was {ErrorCode(write.error_code).name}"
+    wait = "wait for the outcome of a write instead of sending it again after a timeout"
+    if write.is_idempotent:
+        cure = f"The application may have resent it: let the producer retry, and {wait}"
+    else:
+        cure = (
+            f"The producer is not idempotent: set enable.idempotence=true, and {wait}. "
+            "If the client has no such setting, let consumers drop the repeats"
+        )
+    return f"a write was stored, {problem}, and it came again. {cure}"
