@@ -28,8 +28,8 @@ logger = BrokerLogger("minikafka.events")
 EVENTS_MAX = 50_000
 """Enough for a broker with 10,000 partitions that fails and returns."""
 FLOOD_MAX = 2_000
-"""Each of `_FLOODING_KINDS` has this limit of its own. Beyond it, the older half of its events is dropped."""
-_FLOODING_KINDS = ("retention", "commit", "order")
+"""Each of `FLOODING_KINDS` has this limit of its own. Beyond it, the older half of its events is dropped."""
+FLOODING_KINDS = ("retention", "commit", "order")
 """Retention never stops, and a client can cause the others with each request."""
 
 
@@ -81,7 +81,7 @@ class EventHistory:
         self.knowledge = knowledge or ReplicaKnowledge()
         self.leaders = LeaderWatch()
         self._wall_ms = wall_ms
-        self._flood_counts = dict.fromkeys(_FLOODING_KINDS, 0)
+        self._flood_counts = dict.fromkeys(FLOODING_KINDS, 0)
         self._proposals: dict[TopicPartition, list[_Proposal]] = {}
 
     def record(self, *events: Event) -> None:
@@ -149,7 +149,7 @@ class EventHistory:
         """Remove all events, and count seconds from now on."""
         self.events.clear()
         self.dropped = 0
-        self._flood_counts = dict.fromkeys(_FLOODING_KINDS, 0)
+        self._flood_counts = dict.fromkeys(FLOODING_KINDS, 0)
         self.start_ms = self._wall_ms()
 
     def forget_proposals(self) -> None:

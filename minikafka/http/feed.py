@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from heapq import merge
 from typing import TypeVar
 
+from minikafka.broker.event_history import FLOODING_KINDS
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.polling import cancel_and_wait
@@ -34,7 +35,7 @@ OFFSETS_PAUSE_SECONDS_PER_PARTITION = 0.001
 """Reading and sending a partition's offsets takes less than a hundredth of this time."""
 OFFSETS_PAUSE_SECONDS_MAX = 2.0
 
-PAST_DELETIONS_MAX = 100
+PAST_FLOOD_MAX = 100
 PAST_EVENTS_MAX = 5_000
 
 QUEUE_EVENTS_MAX = 20_000
@@ -107,8 +108,8 @@ class EventFeed:
         self._refreshing = asyncio.Lock()
         self._translator = HistoryTranslator(self._brokers)
         self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
-        # Retention never stops, and would push all other events out.
-        self._past_deletions: deque[Event] = deque(maxlen=PAST_DELETIONS_MAX)
+        # These kinds would push all other events out.
+        self._past_floods: dict[str, deque[Event]] = {kind: deque(maxlen=PAST_FLOOD_MAX) for kind in FLOODING_KINDS}
 
     @property
     def has_max_listeners(self) -> bool:
@@ -143,7 +144,7 @@ class EventFeed:
         self._publish_quorum_problem(state.summary["quorum_problem"])
         hello, *all_offsets = self._describe("hello", state)
         listener = EventListener(offsets=offsets, state=state if states else None)
-        past = merge(self._past, self._past_deletions, key=lambda event: event.data["time_ms"])
+        past = merge(self._past, *self._past_floods.values(), key=lambda event: event.data["time_ms"])
         for event in (*(past if replay_past_events else ()), hello, *all_offsets):
             listener.enqueue_event(event)
         self._listeners.append(listener)
@@ -208,10 +209,8 @@ class EventFeed:
             self._publish(_with_timestamp(self._now_ms(), Event("quorum", {"problem": problem})))
 
     def _publish(self, event: Event) -> None:
-        if event.kind == "retention":
-            self._past_deletions.append(event)
-        elif event.kind not in ("watermark", "offsets"):
-            self._past.append(event)
+        if event.kind not in ("watermark", "offsets"):
+            self._past_floods.get(event.kind, self._past).append(event)
         for listener in self._listeners:
             listener.enqueue_event(event)
 

@@ -104,7 +104,13 @@ def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Def
             is_consumer = command.protocol_type == CONSUMER_PROTOCOL_TYPE
             topics = subscribed_topics(command.protocols[0].metadata) if is_consumer else None
             key = request.group_id, joined.member_id
-            context.broker.clients.on_accepted(context.connection_record_id, key, topics or (), is_join=True)
+            context.broker.clients.on_accepted(
+                context.connection_record_id,
+                key,
+                topics or (),
+                is_join=True,
+                rebalance_timeout_ms=command.rebalance_timeout_ms,
+            )
         return _build_response(joined, version)
 
     return map_deferred(answer, on_joined)

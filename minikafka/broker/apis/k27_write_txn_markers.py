@@ -17,6 +17,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
+from minikafka.broker.apis.offset_requests import report_lower_commits
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.broker import Broker
@@ -137,6 +140,9 @@ def _write_marker(
     end_offset = info.last_offset + 1
     tenure = leader.tenure
     if groups is not None:
+        commits = groups.coordinator.written_offsets.pending_offsets_of(producer[0]) if marker.committed else ()
+        events = report_lower_commits(commits, groups.coordinator, broker.replicas.clients, is_groups=True)
+        broker.replicas.events.propose(partition.log, [replace(event, broker=broker.node_id) for event in events])
         groups.replay_appended_records((TransactionEnded(producer[0], marker.committed),), end_offset)
         broker.replicas.clients.ledger.on_transaction_ended(producer[0], is_committed=marker.committed)
 

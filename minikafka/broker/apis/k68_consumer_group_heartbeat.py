@@ -98,7 +98,13 @@ def _heartbeat(
     key, assignment = (command.group_id, decision.result.member_id), decision.result.assignment
     if not command.member_id:
         clients.on_member(connection, context.client_id, key)
-    clients.on_accepted(connection, key, command.topic_names or topics, is_join=command.member_epoch == 0)
+    clients.on_accepted(
+        connection,
+        key,
+        command.topic_names or topics,
+        is_join=command.member_epoch == 0,
+        rebalance_timeout_ms=command.rebalance_timeout_ms,
+    )
     if command.member_epoch < 0:
         clients.on_left(connection, context.client_id, key, "")
     elif assignment is not None and (member is None or assignment != member.assigned or not command.member_epoch):

@@ -5,11 +5,15 @@ Counterpart: the Builders of OffsetCommitResponse and TxnOffsetCommitResponse. K
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, TypeAlias
 
+from msgspec.structs import replace
+
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
 from minikafka.core.groups.records.group_records import OffsetCommitted, PendingOffset
@@ -118,13 +122,28 @@ def commit_and_record(
     clients = context.broker.clients
     connection = clients.connection(context.connection_record_id, context.client_id)
     producer_id = None if command.producer is None else command.producer[0]
+    now_ms = context.received_ms - context.broker.clock.advanced_by_ms
+    events: list[CommitWentBack] = []
     for record in decision.records:
         commit = record.offset if type(record) is PendingOffset else record
         if type(commit) is OffsetCommitted and not (
-            producer_id is None and clients.is_steady_commit(connection, commit)
+            producer_id is None and clients.is_steady_commit(connection, commit, now_ms)
         ):
-            clients.on_commit(connection, command.member_id, commit, producer_id, context.image)
-    return decision
+            clients.on_commit(connection, context.client_id, command.member_id, commit, producer_id, context.image)
+            if producer_id is None:
+                events += report_lower_commits([commit], coordinator, clients, is_groups=bool(command.member_id))
+    return replace(decision, events=(*decision.events, *events)) if events else decision
+
+
+def report_lower_commits(
+    commits: Iterable[OffsetCommitted], coordinator: GroupCoordinator, clients: ClientHistory, *, is_groups: bool
+) -> Iterator[CommitWentBack]:
+    """Yield an event for each commit of a member or a transaction that is about to lower an offset."""
+    for commit in commits:
+        former = coordinator.written_offsets.get(commit.group_id, commit.topic, commit.partition)
+        is_lower = former is not None and commit.value is not None and 0 <= commit.value.offset < former.offset
+        if former and is_lower and (event := clients.on_lower_commit(commit, former.offset, is_groups=is_groups)):
+            yield event
 
 
 def commit_error_response(request: _CommitRequest, error: KafkaError, version: int) -> Shape:

@@ -15,5 +15,7 @@ explain the rules.
     connections.py            what one connection has done, and the consumers behind connections
     whose connection?         claims.py, claim_table.py, ownership.py
     what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, record_sets.py
+    why was it sent again?    handovers.py, departures.py
+    what became of a write?   writes.py, refusals.py
     coordinator_watcher.py    lets a service find its own clients
 """

@@ -13,6 +13,7 @@ from minikafka.broker.clients.connections import (
 from minikafka.broker.clients.group_history import GroupHistory
 from minikafka.broker.clients.group_ledger import GroupLedger
 from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.handovers import Committer
 from minikafka.broker.clients.trail import Move, Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
 
@@ -28,6 +29,7 @@ class Commit(NamedTuple):
         consumer: the member if it names one, and otherwise the client on `connection`.
         is_members: True if it names a member.
         producer_id: None outside a transaction.
+        member_id: empty if it names none.
     """
 
     partition: TopicPartition
@@ -36,6 +38,8 @@ class Commit(NamedTuple):
     consumer: Consumer | None
     is_members: bool
     producer_id: ProducerId | None
+    client_id: str | None
+    member_id: str
 
 
 class CommitFollower:
@@ -54,6 +58,7 @@ class CommitFollower:
         progress = self._ledger.progress(group, topic.topic_id, commit.partition, topic)
         progress.catch_up(ends_steady=True)
         progress.is_committed_in_transaction = commit.producer_id is not None
+        self._note_committer(progress, commit, now_ms)
         move = Move(commit.offset, topic.partitions[commit.partition.partition].leader_epoch)
         if commit.offset < 0:
             progress.has_dropped_offset = True
@@ -67,6 +72,21 @@ class CommitFollower:
         else:
             progress.reset(move, now_ms)
             self._ledger.on_committed(progress, None)
+
+    def _note_committer(self, progress: GroupProgress, commit: Commit, now_ms: int) -> None:
+        consumer = commit.consumer
+        tenure = None if consumer is None else consumer.tenure
+        has_partition = (
+            consumer is None
+            or not consumer.is_assigned
+            or bool(self._ledger.claims.claim_of(consumer, commit.partition))
+        )
+        client_id = commit.client_id if tenure is None else tenure.client_id
+        progress.committer = Committer(client_id, commit.member_id, tenure, has_partition)
+        # A transaction need not name the member for which it commits.
+        for each in [tenure] if tenure or commit.producer_id is None else [trail.tenure for trail in progress.trails]:
+            if each is not None:
+                each.on_commit(now_ms, is_new=commit.offset != progress.committed)
 
     def _explain_commit(
         self, group: GroupHistory, progress: GroupProgress, topic_id: TopicId, commit: Commit, move: Move, now_ms: int

@@ -12,6 +12,7 @@ from minikafka.broker.net.connection import Connection
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicId, TopicPartition
 
 if TYPE_CHECKING:
+    from minikafka.broker.clients.handovers import Tenure
     from minikafka.core.base.deferred import Deferred
     from minikafka.core.records.batch import Batch
 
@@ -64,12 +65,12 @@ class Membership:
     Attributes:
         was_accepted: False if the coordinator is not known to have admitted the member.
         leave_reason: None if it has not left; empty if it gave no reason (KIP-800).
-        has_returned: True if the connection has joined the group again after the member had left.
+        tenure: the one that its leave has ended.
     """
 
     was_accepted: bool = False
     leave_reason: str | None = None
-    has_returned: bool = False
+    tenure: Tenure | None = None
 
 
 @dataclass(slots=True, eq=False)
@@ -79,6 +80,7 @@ class Consumer:
     Attributes:
         connection: its latest connection to the coordinator.
         member_id: empty if it has never joined.
+        tenure: its present or last membership.
         is_assigned: True if its claims are those of its assignment.
         reset_edge: where it went when it last had no valid offset, which shows its `auto.offset.reset`.
         asked_ms: when it first asked for the committed offset of each partition.
@@ -92,6 +94,7 @@ class Consumer:
     first_seen_ms: int
     last_seen_ms: int = 0
     member_id: str = ""
+    tenure: Tenure | None = None
     has_left_group: bool = False
     is_assigned: bool = False
     reset_edge: LogEdge | None = None

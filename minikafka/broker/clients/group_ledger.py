@@ -302,6 +302,7 @@ class GroupLedger:
             self.reads(*key).groups[name] = progress
             for trail in progress.trails:
                 trail.cursors = {each: cursor for each, cursor in trail.cursors.items() if each.connection.is_open}
+                trail.tenure = None  # the restore removes its member, which explains nothing
                 for reading in trail.cursors:
                     trail.credit(reading)
                     trail.start = min(trail.start, reading.end)
@@ -332,5 +333,9 @@ def _continue_after_restore(group: GroupHistory, saved: GroupHistory, restoratio
     group.consumers = {each: None for each in group.consumers if each in saved.consumers or each.connection.is_open}
     for key, progress in group.progress.items():
         former = saved.progress.get(key)
+        progress.rewind = None if former is None else former.rewind
         for trail in progress.trails:
             trail.deleted = {} if former is None else dict(former.possible_trails()[0].deleted)
+            trail.handovers = () if former is None else former.possible_trails()[0].handovers
+            if trail.tenure is not None and (group.name, trail.tenure.member_id) not in restoration.members:
+                trail.tenure = None

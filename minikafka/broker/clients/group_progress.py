@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import ClientConnection, Reading
+from minikafka.broker.clients.handovers import Committer, Rewind
 from minikafka.broker.clients.trail import Move, Past, Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 
@@ -24,7 +25,9 @@ class GroupProgress:
     """Follows the connections and the commits of a group.
 
     Attributes:
-        committed, has_dropped_offset, former_positions: as in `Past`.
+        committed, has_dropped_offset, former_positions, rewind: as in `Past`.
+        committer: the client of the last commit that was not steady.
+        has_committed_end: True once a commit has passed all that its consumer had been sent.
         is_committed_in_transaction: True if a transaction has made the last commit.
         before_transactions: the committed offset before each transaction that has not ended.
         asked: the latest claim for which a consumer has asked for its offset.
@@ -40,6 +43,9 @@ class GroupProgress:
     former_positions: range | None = None
     committed: Offset | None = None
     has_dropped_offset: bool = False
+    rewind: Rewind | None = None
+    committer: Committer = field(default_factory=Committer)
+    has_committed_end: bool = False
     is_committed_in_transaction: bool = False
     before_transactions: dict[ProducerId, Offset | None] = field(default_factory=dict)
     asked: Claim | None = None
@@ -52,7 +58,7 @@ class GroupProgress:
     @property
     def past(self) -> Past:
         """What all trails have in common."""
-        return Past(self.committed, self.has_dropped_offset, self.former_positions)
+        return Past(self.committed, self.has_dropped_offset, self.former_positions, self.rewind)
 
     def copy(self) -> GroupProgress:
         """Return a copy whose trails follow the same connections."""
@@ -133,6 +139,14 @@ class GroupProgress:
         for trail in self.trails:
             if reading in trail.cursors:
                 trail.jump(reading, move, self.past)
+                if self.rewind is not None and self.rewind.offset == move.offset:  # the commit has come first
+                    self.note_rewind(self.rewind)
+
+    def note_rewind(self, rewind: Rewind) -> None:
+        """Note that the committed offset has gone back, and whether a seek of the same consumer explains that."""
+        seeks = (each.sought for each in self.trails if rewind.committer.tenure in (None, each.tenure))
+        is_deliberate = any(each and each.start <= rewind.offset for each in seeks if rewind.previous <= each.stop)
+        self.rewind = rewind._replace(is_deliberate=rewind.kind == "commit" and (is_deliberate or rewind.is_deliberate))
 
     # --- commits ---
 
@@ -157,6 +171,7 @@ class GroupProgress:
                 self.former_positions or ()
             ):  # that would be of the deleted topic
                 trail.confirm(offset, producer_id)
+        self.has_committed_end |= any(each.reading and 0 < each.reading.records_end <= offset for each in self.trails)
         only = self.trails[0]
         if len(self.trails) == 1 and producer_id is None and only.explains(offset) and only.start <= offset:
             self.steady = only.reading if only.reading in only.cursors else None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
+from math import inf
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.clients.connections import (
@@ -15,9 +16,13 @@ from minikafka.broker.clients.connections import (
     Membership,
     put_newest,
 )
+from minikafka.broker.clients.departures import begin_tenure, classify_expiry, end_tenure
+from minikafka.broker.clients.handovers import Committer, Departure, Rewind, Tenure
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT, Connection
 from minikafka.broker.net.connection_log import CLOSED_MAX, ConnectionLog
+from minikafka.core.base.event_reasons import RebalanceReason
+from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.core.wire.versions import ApiKey
 
@@ -202,6 +207,7 @@ class ClientHistory:
         if consumer is None:
             consumer = member.consumer = self._consumer(name, connection)
             consumer.member_id, consumer.has_left_group = member_id, False
+            begin_tenure(consumer, now_ms)
         elif consumer.connection is not connection and consumer.client_id == connection.client_id:
             consumer.connection, connection.consumers[name] = connection, consumer
         consumer.last_seen_ms = now_ms
@@ -220,7 +226,15 @@ class ClientHistory:
             put_newest(connection.consumers, name, Consumer(name, connection, self._steady_ms()), _CLIENTS_MAX)
         return connection.consumers[name]
 
-    def on_accepted(self, record_id: int, key: MemberKey, topics: tuple[str, ...], *, is_join: bool) -> None:
+    def on_accepted(
+        self,
+        record_id: int,
+        key: MemberKey,
+        topics: tuple[str, ...],
+        *,
+        is_join: bool,
+        rebalance_timeout_ms: float = inf,
+    ) -> None:
         """Note that a coordinator has accepted a member's request, with its subscription if it has one."""
         member = self.members_of(key[0]).get(key[1])
         if member is None:
@@ -232,11 +246,10 @@ class ClientHistory:
         memberships.setdefault(key, Membership()).was_accepted = True
         if is_join:
             group.changed_ms = member.last_seen_ms
-            for (name, _), each in memberships.items():
-                each.has_returned |= name == key[0] and each.leave_reason is not None
             memberships[key].leave_reason = None
             if member.consumer is not None:
                 member.consumer.has_left_group = False
+                begin_tenure(member.consumer, member.last_seen_ms).rebalance_timeout_ms = rebalance_timeout_ms
 
     def on_assigned(
         self, key: MemberKey, assignment: Iterable[tuple[str, Iterable[int]]], image: MetadataImage, *, is_new: bool
@@ -290,6 +303,27 @@ class ClientHistory:
             if member is not None and member.consumer is not None:
                 member.consumer.has_left_group = True
                 self.ledger.claims.withdraw(member.consumer)
+                if (tenure := self._end_tenure(key, "left")) is not None:
+                    membership.tenure, tenure.leave_reason, tenure.connection = (
+                        tenure,
+                        reason,
+                        member.consumer.connection,
+                    )
+
+    def on_timed_out(self, key: MemberKey, reason: RebalanceReason) -> None:
+        """Note that a coordinator removes a member."""
+        member = self.members_of(key[0]).get(key[1])
+        if member is not None and member.consumer is not None:
+            is_late = reason == "rebalance_timeout" and classify_expiry(member.consumer) == "silent"
+            self._end_tenure(key, "late" if is_late else classify_expiry(member.consumer))
+
+    def _end_tenure(self, key: MemberKey, departure: Departure) -> Tenure | None:
+        consumer = self.members_of(key[0])[key[1]].consumer
+        tenure = None if consumer is None else consumer.tenure
+        if tenure is None or tenure.member_id != key[1] or tenure.departure is not None:
+            return None
+        end_tenure(tenure, departure, self.ledger.group(key[0]), self.writes, self._steady_ms())
+        return tenure
 
     # --- offsets ---
 
@@ -338,7 +372,7 @@ class ClientHistory:
             put_newest(group.consumers, consumer, None, _CLIENTS_MAX)
         return consumer
 
-    def is_steady_commit(self, connection: ClientConnection | None, commit: OffsetCommitted) -> bool:
+    def is_steady_commit(self, connection: ClientConnection | None, commit: OffsetCommitted, now_ms: int) -> bool:
         """Store a commit that only follows the run that the last one did; return False for any other.
 
         This is the path of nearly all commits, so `GroupProgress.catch_up` does the work later.
@@ -356,12 +390,17 @@ class ClientHistory:
             return False
         if not (progress.committed or 0) <= value.offset <= progress.steady.end:
             return False
-        progress.committed = connection.consumers[commit.group_id].commits[progress.partition] = value.offset
+        consumer = connection.consumers[commit.group_id]
+        if consumer.tenure is not None:
+            consumer.tenure.on_commit(now_ms, is_new=progress.committed != value.offset)
+        progress.has_committed_end |= 0 < progress.steady.records_end <= value.offset
+        progress.committed = consumer.commits[progress.partition] = value.offset
         return True
 
     def on_commit(
         self,
         connection: ClientConnection | None,
+        client_id: str | None,
         member_id: str,
         record: OffsetCommitted,
         producer_id: ProducerId | None,
@@ -385,10 +424,35 @@ class ClientHistory:
             member = group.members.get(member_id)
             consumer = user if member is None or member.consumer is None else member.consumer
         is_members = bool(member_id) and (consumer is None or bool(consumer.member_id) or producer_id is None)
-        commit = Commit(partition, offset, connection, consumer, is_members, producer_id)
+        commit = Commit(partition, offset, connection, consumer, is_members, producer_id, client_id, member_id)
         self._commits.on_commit(group, image.topics[partition.topic], commit, now_ms)
         if connection is not None and producer_id is None:
             put_newest(user.commits, partition, offset)
+
+    def on_lower_commit(self, record: OffsetCommitted, previous: Offset, *, is_groups: bool) -> CommitWentBack | None:
+        """Note that the last commit in a partition has lowered the offset, and return its event if it has one.
+
+        Args:
+            is_groups: True if a member or a transaction has made it.
+        """
+        assert record.value is not None
+        group, offset = self.ledger.groups.get(record.group_id), record.value.offset
+        progress = None if group is None else group.progress.get((record.value.topic_id, record.partition))
+        committer = Committer() if progress is None else progress.committer
+        if progress is not None:
+            progress.note_rewind(Rewind("commit" if is_groups else "reset", offset, previous, committer))
+        if not is_groups:
+            return None
+        return CommitWentBack(
+            reason="backwards",
+            group=record.group_id,
+            topic=record.topic,
+            partition=record.partition,
+            offset=offset,
+            previous=previous,
+            client_id=committer.client_id,
+            member_id=committer.member_id or None,
+        )
 
     def on_loaded(self, offsets: Iterable[tuple[str, TopicPartition, Offset]], image: MetadataImage) -> None:
         """Begin at the offsets that a coordinator has loaded, for the groups that have committed before the start."""
@@ -399,6 +463,8 @@ class ClientHistory:
             progress = None if known is None else known.progress.get((topic.topic_id, partition.partition))
             if name not in ledger.forgotten and (progress is None or progress.committed is None) and offset >= 0:
                 ledger.progress(ledger.group(name), topic.topic_id, partition, topic).begin_at(offset)
+            elif progress is not None and offset < (progress.committed or 0) and not progress.before_transactions:
+                progress.rewind = Rewind("lost", offset, progress.committed or 0)
 
     def on_offsets_deleted(self, name: str, topics: Collection[str]) -> None:
         """Note that the offsets of some topics were deleted."""

@@ -13,6 +13,7 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Reading
+from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 
@@ -59,11 +60,13 @@ class Past(NamedTuple):
         committed: its last offset, even if that has expired.
         has_dropped_offset: a client has committed a negative offset since, as kafkajs does before a reset.
         former_positions: the offsets that it had reached in a deleted topic of this name.
+        rewind: the last time that its offset has gone back.
     """
 
     committed: Offset | None
     has_dropped_offset: bool
     former_positions: range | None
+    rewind: Rewind | None
 
 
 @dataclass(slots=True, eq=False)
@@ -85,6 +88,9 @@ class Trail:
         deleted: the records that were not confirmed when they were deleted. The key is None if the group
             had already passed over them.
         known_from: nothing is known below it, because of an earlier run of the cluster or of `forgotten`.
+        tenure: the member that has the position; None for a consumer with `assign()`.
+        sought: from where its consumer has last sought back to, up to where it had been.
+        uncommitted_from: the lowest offset since which its connections read with read_uncommitted.
         forgotten: the offsets whose gaps were too many to keep.
     """
 
@@ -109,6 +115,10 @@ class Trail:
     skips: deque[Skip] = field(default_factory=lambda: deque(maxlen=2 * RANGES_MAX))
     known_from: Offset = 0
     forgotten: range = range(0)
+    tenure: Tenure | None = None
+    handovers: tuple[Handover, ...] = ()
+    sought: range = range(0)
+    uncommitted_from: float = inf
     change_count: int = 0
 
     def copy(self) -> Trail:
@@ -152,6 +162,8 @@ class Trail:
                 # A connection got the partition back, and goes on where it was.
                 self.reading, self.start, self.lowest = reading, min(self.start, cursor), min(self.lowest, cursor)
             if cursor < reading.end:
+                if self.handovers and cursor < self.handovers[-1].end and reading is self.reading:
+                    self._note_resent((cursor, reading.end, reading.epoch))
                 self.sent.add(cursor, reading.end, reading.epoch)
                 heappush(self.pending, (cursor, reading.end, reading.epoch))
                 self.cursors[reading], self.highest = reading.end, max(self.highest, reading.end)
@@ -160,6 +172,12 @@ class Trail:
         self.change_count += 1
         if self.change_count % (RANGES_MAX // 4) == 0:
             self.fold()
+
+    def _note_resent(self, piece: Piece) -> None:
+        last = self.handovers[-1]
+        if again := list((RecordSet([piece]) & self.sent).between(last.start, last.end)):
+            resent = range(last.resent.start if last.resent else again[0][0], max(last.resent.stop, again[-1][1]))
+            self.handovers = (*self.handovers[:-1], last._replace(resent=resent))
 
     def _has_stopped(self) -> bool:
         return self.reading not in self.cursors or self.reading.last_fetch_ms <= self.fetched_ms
@@ -190,15 +208,35 @@ class Trail:
                 self._explain_jump(origin, move, past)
             else:
                 self.explain_start(move, past)
+        if question is not None and question.offset in (None, offset) and not keeps_records:
+            self._hand_over(claim.consumer.tenure, offset, past.rewind)
+        else:
+            self._note_seek(offset, past)
         if not keeps_records:
             self.pending, self.lowest, self.highest = [], offset, offset
-        self.claim, self.consumer = claim, claim.consumer
+        self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
         self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
         self._go_to(reading, offset)
+
+    def _hand_over(self, successor: Tenure | None, offset: Offset, rewind: Rewind | None) -> None:
+        self.sought = range(0)
+        if self.tenure is None or successor is None:
+            return
+        if rewind is not None and (rewind.is_deliberate or not rewind.offset <= offset < rewind.previous):
+            rewind = None
+        end = max(self.highest, 0 if rewind is None else rewind.previous)
+        handover = Handover(offset, end, self.tenure, successor, self.tenure.departure, rewind)
+        if handover.may_have_a_cause:
+            self.handovers = (*self.handovers[1 - HANDOVERS_MAX :], handover)
+
+    def _note_seek(self, offset: Offset, past: Past) -> None:
+        if offset < (past.committed or 0) or offset < self.end:
+            self.sought = range(offset, max(self.highest, past.committed or 0))
 
     def jump(self, reading: Reading, move: Move, past: Past) -> None:
         """Follow one of its readings to another offset."""
         self._explain_jump(self.end, move, past)
+        self._note_seek(move.offset, past)
         self._go_to(reading, move.offset)
 
     def adopt(self, claim: Claim, reading: Reading, predecessors: list[Reading], move: Move, past: Past) -> None:
@@ -208,7 +246,7 @@ class Trail:
         if claim.consumer is not self.consumer:
             self.pending, self.highest = [], move.offset
         self.lowest = 0
-        self.claim, self.consumer = claim, claim.consumer
+        self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
         self._go_to(reading, reading.start)
         for each in (*predecessors, reading):
             if each.connection.has_left and each is not reading:  # a former process has not handed its records on
@@ -234,6 +272,7 @@ class Trail:
     def _go_to(self, reading: Reading, offset: Offset) -> None:
         self.reading, self.cursors[reading] = reading, offset
         self.start = self.end = offset
+        self.uncommitted_from = inf if reading.connection.is_read_committed else min(self.uncommitted_from, offset)
         self.lowest, self.highest = min(self.lowest, offset), max(self.highest, offset)
         self.fetched_ms, self.reset_ms = reading.last_fetch_ms, NO_POSITION - 1
 

@@ -107,6 +107,13 @@ class WriteLedger:
         """Return None if an idempotent retry has made up for a failed write in time."""
         return "slow-response" if (retry.answered_ms or 0) - first.sent_ms > SLOW_MS else None
 
+    def was_stored_by(self, partition: TopicPartition, offset: Offset, at_ms: float) -> bool:
+        """Return False if a record may have been written after some time."""
+        for write in reversed(self.latest):
+            if write.partition == partition and write.start <= offset:
+                return write.sent_ms <= at_ms and offset < write.end
+        return len(self.latest) < WRITES_MAX or self.latest[0].sent_ms <= at_ms
+
     def suspects(self) -> list[Write]:
         """Return the writes that may have a trouble."""
         return [*self.troubled, *self._waiting]

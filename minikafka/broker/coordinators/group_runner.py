@@ -68,6 +68,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         coordinator.table.on_classic_rebalance = lambda event: replicas.events.record(
             replace(event, broker=replicas.node_id)
         )
+        coordinator.table.on_timed_out = replicas.clients.on_timed_out
         codec = RecordFormat(partial(encode_record, release=release), decode_record)
         super().__init__(
             partition, coordinator, codec, replicas, commit_timeout_ms=commit_timeout_ms, awaits_commit=awaits_commit

@@ -6,6 +6,7 @@ function in `explanation.py`.
 
     the public method      reports.py
     topics and groups      state_report.py, summary.py, member_report.py, unreadable_records.py
-    causes and clients     explanation.py, likely_causes.py, missed_report.py, repeated_delivery.py,
-                           client_report.py, group_starts.py, connection_activity.py
+    causes and clients     explanation.py, likely_causes.py, missed_report.py, client_report.py, group_starts.py,
+                           connection_activity.py
+    repeats and order      duplicate_report.py, repeated_delivery.py, key_report.py
 """

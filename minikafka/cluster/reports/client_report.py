@@ -48,6 +48,7 @@ class ClientReport:
     Args:
         members: the current members of all groups.
         removals: for former members, the reason of the rebalance that they have caused last.
+        now_ms: the steady time.
     """
 
     def __init__(
@@ -56,7 +57,9 @@ class ClientReport:
         starts: Iterable[Claim],
         members: Container[MemberKey],
         removals: Mapping[MemberKey, str],
+        now_ms: int,
     ) -> None:
+        self._now_ms = now_ms
         self._members = members
         self._removals = removals
         self._resumed = {
@@ -225,10 +228,10 @@ class ClientReport:
                 fact = f"left the group, with the reason {membership.leave_reason!r}"
             elif membership.leave_reason is not None:
                 fact = "left the group"
-                if not is_last or any(connection.is_open for connection in client):
-                    fact += (
-                        " but stayed connected, as a consumer does if it exceeds max.poll.interval.ms or unsubscribes"
-                    )
+                if membership.tenure is not None and membership.tenure.has_exceeded_poll_interval(self._now_ms):
+                    fact += " after it had held records for its max.poll.interval.ms"
+                elif not is_last or any(connection.is_open for connection in client):
+                    fact += " but stayed connected, as a consumer does if it unsubscribes or stops polling"
             elif key in self._members:
                 continue
             else:

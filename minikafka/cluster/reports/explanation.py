@@ -11,7 +11,9 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.polling import lines_or_error
 from minikafka.cluster.reports.client_report import ClientReport
 from minikafka.cluster.reports.connection_activity import read_clients
+from minikafka.cluster.reports.duplicate_report import describe_duplicates, describe_overtakings
 from minikafka.cluster.reports.group_starts import describe_group_starts, describe_unjoined_groups, latest_starts
+from minikafka.cluster.reports.key_report import describe_split_keys
 from minikafka.cluster.reports.likely_causes import (
     describe_delayed_elections,
     describe_expiries,
@@ -20,7 +22,7 @@ from minikafka.cluster.reports.likely_causes import (
     describe_short_isrs,
 )
 from minikafka.cluster.reports.missed_report import describe_missed_records
-from minikafka.cluster.reports.repeated_delivery import describe_repeated_deliveries
+from minikafka.cluster.reports.repeated_delivery import RepeatReport, describe_stuck_readers
 from minikafka.cluster.reports.summary import EVENTS_HEADING, Cause, truncate_lines
 from minikafka.cluster.waits.group_view import list_groups
 from minikafka.cluster.waits.known_clients import KnownClients
@@ -46,16 +48,28 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
         return []
     lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses))
     missed = lines_or_error("missed records", lambda: describe_missed_records(brokers, _group_names(brokers)))
-    lines += [line for line in missed if isinstance(line, Cause)]
+    found = [*missed, *_describe_repeats_and_order(brokers)]
+    lines += [line for line in found if isinstance(line, Cause)]
     lines += [*describe_delayed_elections(image), *describe_short_isrs(image)] if brokers.nodes else []
     lines += lines_or_error("clients", lambda: _describe_clients(brokers, clients))
-    lines += [line for line in missed if not isinstance(line, Cause)]
+    lines += [line for line in found if not isinstance(line, Cause)]
     lines += _describe_races(brokers.events)
     lines = truncate_lines(lines, LINES_MAX - _EVENTS_MIN)
     lines += lines_or_error(
         EVENTS_HEADING, lambda: _format_latest_events(brokers.events, min(_EVENTS_MAX, LINES_MAX - len(lines)))
     )
     return [type(line)(escape_control_characters(line)) for line in lines]
+
+
+def _describe_repeats_and_order(brokers: Brokers) -> list[str]:
+    if brokers.view.image_if_known() is None:
+        return []  # the summary says that the topics are unknown
+    return [
+        *lines_or_error("duplicates", lambda: describe_duplicates(brokers)),
+        *lines_or_error("overtaken batches", lambda: describe_overtakings(brokers)),
+        *lines_or_error("repeated deliveries", lambda: RepeatReport(brokers).lines()),
+        *lines_or_error("keys", lambda: describe_split_keys(brokers)),
+    ]
 
 
 def _group_names(brokers: Brokers) -> list[str]:
@@ -85,17 +99,17 @@ def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
         for event in tuple(brokers.events.events)
         if isinstance(event, RebalanceStarted) and event.group is not None and event.member_id is not None
     }
-    starts = latest_starts(brokers.clients)
+    starts, now_ms = latest_starts(brokers.clients), brokers.hosting.clock.unadvanced_monotonic_ms()
     about_groups = describe_group_starts(starts)
     about_groups += describe_unjoined_groups(
         connections, [*brokers.clients.ledger.groups, *(group for group, _ in members)]
     )
-    about_clients = ClientReport(all_clients, starts, members, removals).lines(_CLIENTS_MAX)
+    about_clients = ClientReport(all_clients, starts, members, removals, now_ms).lines(_CLIENTS_MAX)
     expiries = describe_expiries(tuple(brokers.events.events), starts, connections)
     return [
         *describe_failed_logins(connections),
         *expiries,
-        *describe_repeated_deliveries(connections, removals),
+        *describe_stuck_readers(connections),
         *about_clients,
         *truncate_lines(about_groups, _GROUP_STARTS_MAX),
     ]

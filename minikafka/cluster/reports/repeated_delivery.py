@@ -1,88 +1,245 @@
-"""The lines of a summary about consumers that were sent the same records again, and why.
+"""The lines of a summary about groups that were sent records again, or were sent aborted ones.
 
-A consumer discards what it has prefetched in an ordinary rebalance, pause or restart, and fetches it again.
-So one repeat is a likely cause only if a member has dropped out of its group.
+A consumer drops what it has prefetched in an orderly rebalance, a pause or a seek, and fetches it again. So a repeat is a
+likely cause only with one of the facts in `broker/clients/handovers.py`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from itertools import accumulate
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from math import inf
+from typing import NamedTuple
 
-from minikafka.broker.clients.connections import MemberKey, Run
+from minikafka.broker.clients.group_history import GroupHistory
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.handovers import Handover, Rewind, Tenure
+from minikafka.broker.clients.record_sets import ReadBudget, RecordSet, offsets_in_log, readable_records
+from minikafka.broker.clients.trail import Trail
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.duplicates.log_sample import LogSample
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
-from minikafka.cluster.reports.summary import Cause
+from minikafka.cluster.reports.summary import Cause, name_ranges, truncate_lines
+from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.core.base.ids import Offset, TopicPartition
-from minikafka.core.base.words import name_some
+from minikafka.core.base.words import format_client, format_count, format_member, name_some
 
-_LINES_MAX = 2
+_LINES_MAX = 4
+_READ_BYTES_MAX = 4 << 20
 _STUCK_FETCHES = 3
-"""A consumer that gets a record this often, and goes back to it more than once, is making no progress."""
-_SLOW = "takes longer than max.poll.interval.ms for the records of one poll; raise it, or lower max.poll.records"
-_REMOVALS = {
-    "rebalance_timeout": f"a member was removed for missing a rebalance, as happens if it {_SLOW}",
-    "session_timeout": "a member was removed from the group because its heartbeats had stopped",
+_TOLERATE = "make the handler idempotent"
+_WHYS = {
+    "killed": (
+        "disconnected without leaving the group, as a killed process does",
+        f"Close the consumer before it exits, or {_TOLERATE}",
+    ),
+    "slow": (
+        "took longer than max.poll.interval.ms for the records of one poll",
+        "Raise max.poll.interval.ms, or take fewer records in one poll",
+    ),
+    "silent": (
+        "stayed connected, but sent no heartbeat until its session expired",
+        "If a slow handler blocks the heartbeats, send them from the handler, or raise session.timeout.ms",
+    ),
+    "unreachable": (
+        "lost contact with the coordinator until its session expired",
+        f"Raise session.timeout.ms, or {_TOLERATE}",
+    ),
+    "late": ("was removed, because it did not take part in a rebalance in time", "Poll more often"),
+    "uncommitted": ("left the group without a commit", "Commit after processing, and before closing the consumer"),
+    "low": (
+        "had committed the offset of its last record, which is one too low, as at every handover",
+        "Commit that offset plus 1",
+    ),
 }
+_IN_ORDER = "Commit only for partitions that are still assigned, and never below an earlier commit"
 
 
-def describe_repeated_deliveries(
-    connections: Sequence[ConnectionActivity], removals: Mapping[MemberKey, str]
-) -> list[str]:
-    """Return a line for each of the first groups or connections that got records more than once.
+class _Partition(NamedTuple):
+    """A group's progress in a partition that exists."""
 
-    Args:
-        removals: for former members, the reason of the rebalance that they have caused last.
-    """
-    dropouts = dict(_find_dropouts(connections, removals))
-    lines: list[str] = []
-    for (name, group), partitions in _runs_by_reader(connections).items():
-        cause = dropouts.get(group)
-        repeats = []
-        for partition, runs in sorted(partitions.items()):
-            times, offset = _most_repeated(runs)
-            is_stuck = times >= _STUCK_FETCHES and sum(run.times for run in runs if run.start == offset) > 1
-            if is_stuck or (times > 1 and cause is not None):
-                repeats.append(f"{partition} at offset {offset} ({times:,} times)")
-        if repeats:
-            cause = cause or "it seeks back, or begins again without having committed them"
-            lines.append(Cause(f"{name} was sent the same records again, in {name_some(repeats)}: {cause}"))
-    return lines[:_LINES_MAX]
+    progress: GroupProgress
+    trails: Sequence[Trail]
+    log: CommittedLog | None
 
 
-def _runs_by_reader(
-    connections: Sequence[ConnectionActivity],
-) -> dict[tuple[str, str | None], dict[TopicPartition, list[Run]]]:
-    """Return the runs of fetches by the name of their reader, and its group if that is known."""
-    readers: dict[tuple[str, str | None], dict[TopicPartition, list[Run]]] = {}
+class _Repeat(NamedTuple):
+    """A handover, and the records in it that have come again."""
+
+    partition: TopicPartition
+    handover: Handover
+    records: range
+
+
+class RepeatReport:
+    """Describes what the groups of a cluster were sent again."""
+
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self._now_ms = brokers.hosting.clock.unadvanced_monotonic_ms()
+        self._budget = ReadBudget(_READ_BYTES_MAX)
+        self._sample = LogSample()
+
+    def lines(self) -> list[str]:
+        """Return the likely causes; those of the group that was used last come first."""
+        lines: list[str] = []
+        for group in reversed(self._brokers.clients.ledger.groups.values()):
+            partitions = list(self._partitions_of(group))
+            repeats = self._repeats_by_reason(partitions)
+            lines += [_describe_repeats(group.name, why, own) for why, own in repeats.items()]
+            explained = {each.handover.rewind for own in repeats.values() for each in own}
+            lines += _describe_rewinds(
+                group.name, [each.progress for each in partitions if each.progress.rewind not in explained]
+            )
+            lines += self._describe_aborted(group.name, partitions)
+        return truncate_lines(lines, _LINES_MAX)
+
+    def _partitions_of(self, group: GroupHistory) -> Iterator[_Partition]:
+        image = self._brokers.view.image()
+        for (topic_id, number), progress in group.progress.items():
+            if topic_id in image.topic_names and image.partition(progress.partition) is not None:
+                (log,) = self._brokers.logs.of_partitions(progress.partition.topic, [number])
+                yield _Partition(progress, self._brokers.clients.ledger.trails_of(progress), log)
+
+    def _repeats_by_reason(self, partitions: Sequence[_Partition]) -> dict[str, list[_Repeat]]:
+        repeats: defaultdict[str, list[_Repeat]] = defaultdict(list)
+        for progress, trails, log in partitions:
+            # While it is open which connection is the group's, only what holds in each case counts.
+            for handover in trails[0].handovers:
+                if handover.resent and all(handover in each.handovers for each in trails[1:]):
+                    records = self._without_markers(handover.resent, log)
+                    if records and (why := self._find_reason(handover, records, progress)):
+                        repeats[why].append(_Repeat(progress.partition, handover, records))
+        low = repeats.get("low", [])
+        # One prefetched record looks the same, so it takes a second case, and no commit that was right.
+        cases = len(low) + sum(_lags_by_one(each, low) for each in partitions)
+        if cases < 2 or any(each.progress.has_committed_end for each in partitions):
+            repeats.pop("low", None)
+        return repeats
+
+    def _without_markers(self, offsets: range, log: CommittedLog | None) -> range:
+        if log is None or log.log is None or offsets.start < log.start or self._budget.left_bytes <= 0:
+            return offsets
+        pieces = [
+            each for each in readable_records(log.log, offsets.start, offsets.stop, self._budget) if each[0] < each[1]
+        ]
+        return range(pieces[0][0], pieces[-1][1]) if pieces else range(0)
+
+    def _find_reason(self, handover: Handover, records: range, progress: GroupProgress) -> str | None:
+        former = handover.former
+        if handover.rewind is not None:
+            return handover.rewind.kind
+        if handover.departure is not None and former.has_exceeded_poll_interval(self._now_ms):
+            return "slow"
+        if progress.is_committed_in_transaction:
+            return None  # the results of the first time were aborted
+        if handover.departure not in (None, "left"):
+            return handover.departure
+        if not former.has_committed:
+            return handover.departure and "uncommitted"
+        return "low" if len(records) == 1 and handover.end - handover.start <= 2 else None
+
+    def _describe_aborted(self, group: str, partitions: Sequence[_Partition]) -> list[str]:
+        aborted: list[tuple[TopicPartition, range]] = []
+        for progress, trails, log in partitions:
+            if log is None or log.log is None or not log.log.producers.transactions.aborted:
+                continue
+            transactions = log.log.producers.transactions.aborted
+            start = max(min(each.first_offset for each in transactions), *(each.uncommitted_from for each in trails))
+            sent = RecordSet() if start == inf else offsets_in_log(log.log, int(start), transactions[-1].last_offset)
+            for trail in trails:
+                sent &= trail.sent
+            aborted += [
+                (progress.partition, range(max(first, batch.base_offset), min(end, batch.next_offset)))
+                for first, end, _ in sent
+                for batch in self._sample.batches(log, first, end, aborted=True)
+            ]
+        if not aborted:
+            return []
+        count = format_count(sum(len(offsets) for _, offsets in aborted), "aborted record")
+        return [
+            Cause(
+                f"group {group} reads with read_uncommitted, and was sent {'' if self._sample.is_complete else 'at least '}{count} in "
+                f"{name_ranges(aborted)}. A transaction that is repeated writes them again, so they may have been "
+                "processed twice. Set isolation.level=read_committed"
+            )
+        ]
+
+
+def _lags_by_one(partition: _Partition, low: Sequence[_Repeat]) -> bool:
+    """Return True if a later member than those of `low` has left out its last record, too."""
+    progress, (trail, *_), _ = partition
+    if not low or trail.reading is None or trail.tenure is None or progress.committer.tenure is not trail.tenure:
+        return False
+    return progress.committed == trail.reading.records_end - 1
+
+
+def _name_members(tenures: Sequence[Tenure]) -> str:
+    names = list(dict.fromkeys(format_member(each.client_id, each.member_id) for each in tenures))
+    return f"member{'s' if len(names) > 1 else ''} {name_some(names)}"
+
+
+def _describe_repeats(group: str, why: str, repeats: Sequence[_Repeat]) -> str:
+    handovers = [each.handover for each in repeats]
+    places = name_ranges((each.partition, each.records) for each in repeats)
+    times = 1 + max(Counter((each.partition, each.records.start) for each in repeats).values())
+    fact = f"group {group} was sent the same records again, in {places}" + (
+        f", up to {times} times" if times > 2 else ""
+    )
+    formers, successors = [each.former for each in handovers], _name_members([each.successor for each in handovers])
+    if (rewind := handovers[-1].rewind) is not None:
+        cause, cure = _explain_rewind(rewind)
+        cause = f"after {_name_members(formers)} had got them, {cause}"
+    else:
+        cause, cure = _WHYS[why]
+        cause = f"{'each of ' * (len({each.member_id for each in formers}) > 1)}{_name_members(formers)} {cause}"
+    return Cause(f"{fact}, so they may have been processed twice: {cause}, and {successors} got them again. {cure}")
+
+
+def _explain_rewind(rewind: Rewind) -> tuple[str, str]:
+    """Return why an offset went back, and the cure."""
+    change, committer = f"the committed offset went back from {rewind.previous} to {rewind.offset}", rewind.committer
+    if rewind.kind == "lost":
+        return f"{change}, because a new coordinator lacked the last commit", f"To tolerate that, {_TOLERATE}"
+    if rewind.kind == "reset":
+        return f"{change}, because {format_client(committer.client_id)} reset it", f"For a replay, {_TOLERATE}"
+    name = f"a transaction of {format_client(committer.client_id)}"
+    if committer.member_id:
+        name = f"member {format_member(committer.client_id, committer.member_id)}"
+    return (
+        f"{change}, by a commit of {name}{'' if committer.has_partition else ', which no longer had the partition'}",
+        _IN_ORDER,
+    )
+
+
+def _describe_rewinds(group: str, partitions: Sequence[GroupProgress]) -> list[str]:
+    """Describe a commit that has gone backwards, unless a seek explains it or a later commit has made up for it."""
+    rewinds = {
+        each.partition: each.rewind
+        for each in partitions
+        if each.rewind is not None and each.rewind.kind == "commit" and not each.rewind.is_deliberate
+        if (each.committed or 0) < each.rewind.previous
+    }
+    if not rewinds:
+        return []
+    (partition, rewind), *others = sorted(rewinds.items(), key=lambda item: item[0])
+    cause, cure = _explain_rewind(rewind)
+    likewise = f", and likewise in {name_some([str(each) for each, _ in others])}" if others else ""
+    effect = "The next member gets those records again, so they may be processed twice"
+    return [Cause(f"group {group}: in {partition}, {cause}{likewise}. {effect}. {cure}")]
+
+
+def describe_stuck_readers(connections: Sequence[ConnectionActivity]) -> list[str]:
+    """Name the readers that go back to one offset again and again. They may do it on purpose, so it is no likely cause."""
+    starts: Counter[tuple[str, TopicPartition, Offset]] = Counter()
     for connection in connections:
         consumer = connection.facts.consumer
-        name = f"client {connection.client_id or 'without an id'} (connection {connection.id})"
-        key = (name, None) if consumer is None else (f"group {consumer.group}", consumer.group)
+        name = f"{format_client(connection.client_id)} (connection {connection.id})"
         for partition, reading in connection.readings.items():
-            if runs := list(reading.all_runs()):
-                readers.setdefault(key, {}).setdefault(partition, []).extend(runs)
-    return readers
-
-
-def _most_repeated(runs: Sequence[Run]) -> tuple[int, Offset]:
-    """Return how often the most repeated offset was sent, and the first such offset.
-
-    >>> _most_repeated([Run(0, 10, 1), Run(3, 10, 1), Run(10, 12, 1), Run(4, 12, 2)])
-    (4, 4)
-    """
-    changes = sorted(change for run in runs for change in ((run.start, run.times), (run.end, -run.times)))
-    counts = zip(accumulate(step for _, step in changes), (offset for offset, _ in changes), strict=True)
-    return max(counts, key=lambda count: count[0])
-
-
-def _find_dropouts(
-    connections: Sequence[ConnectionActivity], removals: Mapping[MemberKey, str]
-) -> Iterator[tuple[str | None, str]]:
-    """Yield the group of each member that has lost its place without being closed, with the reason."""
-    for connection in connections:
-        for key, membership in connection.memberships.items():
-            if removals.get(key) in _REMOVALS:
-                yield key[0], _REMOVALS[removals[key]]
-            elif membership.has_returned and "poll" in (membership.leave_reason or "poll"):
-                # Only some clients give their reason for leaving (KIP-800).
-                yield key[0], f"a member left the group and joined again, as a consumer does if it {_SLOW}"
+            for run in reading.all_runs():
+                starts[name if consumer is None else f"group {consumer.group}", partition, run.start] += run.times
+    return [
+        f"{name} has fetched {partition} from offset {offset} {times:,} times: it seeks back, pauses or starts again"
+        for (name, partition, offset), times in starts.most_common(1)
+        if times >= _STUCK_FETCHES
+    ]

@@ -5,6 +5,7 @@ Internal topics appear only if one of their partitions has no leader.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import takewhile
 from typing import Protocol
@@ -18,7 +19,9 @@ from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.log_progress import RecordCount
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.words import escape_control_characters, format_member
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
+from minikafka.core.base.words import escape_control_characters, format_member, format_offsets, name_some
 
 LINES_MAX = 36
 """Lines about brokers, topics and groups. `explanation` adds those about clients and events."""
@@ -83,6 +86,20 @@ def truncate_lines(lines: Sequence[str], lines_max: int) -> list[str]:
         return list(lines)
     kept = lines_max - 1
     return [*lines[:kept], f"… {len(lines) - kept} more lines"]
+
+
+def name_ranges(ranges: Iterable[tuple[TopicPartition, range]]) -> str:
+    """Return the first few of some ranges of offsets, after merging them.
+
+    >>> name_ranges((TopicPartition("orders", 0), each) for each in (range(3, 5), range(5, 6), range(9, 10)))
+    'orders-0 (offsets 3 to 5) and orders-0 (offset 9)'
+    """
+    merged: defaultdict[TopicPartition, NumberRanges] = defaultdict(NumberRanges)
+    for partition, offsets in ranges:
+        merged[partition].add(offsets.start, len(offsets))
+    return name_some(
+        [f"{key} ({format_offsets(each.start, each.stop)})" for key in sorted(merged) for each in merged[key]]
+    )
 
 
 def _format_brokers(state: Overview) -> list[str]:
@@ -258,4 +275,6 @@ def _last_failed_requests(requests: RequestLog) -> Iterable[RecordedRequest]:
 
 
 def _has_failed(request: RecordedRequest) -> bool:
-    return bool(request.faults or request.closed) or not _USUAL.issuperset(request.errors)
+    """Return False for a request that a fault rule has only delayed or throttled."""
+    was_refused = any(rule.drop or rule.error for rule in request.faults)
+    return was_refused or bool(request.closed) or not _USUAL.issuperset(request.errors)

@@ -143,6 +143,10 @@ class OffsetTable:
         self._pending.supersede_by_later_commit(record)
         return (record.group_id,)
 
+    def pending_offsets_of(self, producer_id: ProducerId) -> list[OffsetCommitted]:
+        """Return the offsets that become valid if a producer commits its transaction."""
+        return self._pending.offsets_of_producers([producer_id])
+
     def after_committed_transactions(self, producer_ids: Iterable[ProducerId]) -> OffsetTable:
         """Return a table for reading offsets, in which these producers' transactions are committed."""
         other = OffsetTable()

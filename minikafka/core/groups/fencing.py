@@ -115,6 +115,7 @@ def schedule_fencing(
         if group is None or member is None or epoch not in (None, member.epoch):
             return NOTHING
         trigger: RebalanceReason = "session_timeout" if timer_kind == "session" else "rebalance_timeout"
+        table.on_timed_out((group_id, member_id), trigger)
         return fence_members(table, group, (member_id,), fired_at, None, trigger)
 
     table.timers.schedule_until_committed((timer_kind, group_id, member_id), deadline_ms, fence_on_timeout)

@@ -48,6 +48,8 @@ const SENTENCES = {
   loss: (e) => [e.text, "", e.reason === "returned" ? "good" : "bad"],
   retention: (e) => [e.text, "", "plain"],
   producer: (e) => [e.text, "", "warn"],
+  order: (e) => (e.reason === "partitions" ? [capitalize(e.text), "", "plain"] : [e.text, "", "warn"]),
+  commit: (e) => [capitalize(e.text), "", "warn"],
   rebalance: (e) => [capitalize(e.text), "", e.reason.endsWith("timeout") ? "warn" : "plain"],
   transaction: (e) => [capitalize(e.text), "", "warn"],
   expiry: (e) => [capitalize(e.text), "", "warn"],

@@ -124,6 +124,7 @@ def complete_join_phase(table: GroupTable, group: ClassicGroup, now: Moment) -> 
     table.timers.cancel(("join", group.group_id))
     for member in tuple(group.members.values()):
         if member.awaiting_join is None and member.group_instance_id is None:
+            table.on_timed_out((group.group_id, member.member_id), "rebalance_timeout")
             group.remove_member(member.member_id)
             table.timers.cancel(("heartbeat", group.group_id, member.member_id))
     if group.state is GroupState.DEAD:
@@ -181,6 +182,7 @@ def _schedule_sync_timeout(table: GroupTable, group: ClassicGroup, now: Moment) 
             return NOTHING
         late = current.members.get(missing[0])
         for member_id in missing:
+            table.on_timed_out((group_id, member_id), "rebalance_timeout")
             current.remove_member(member_id)
             table.timers.cancel(("heartbeat", group_id, member_id))
         return prepare_rebalance(table, current, fired_at, "rebalance_timeout", late)
@@ -228,6 +230,7 @@ def schedule_heartbeat_timeout(
         silent = None if current is None else current.members.get(member_id)
         if current is None or silent is None or silent.has_satisfied_heartbeat():
             return NOTHING
+        table.on_timed_out((group_id, member_id), "session_timeout")
         return remove_member(table, current, silent, fired_at)
 
     deadline_ms = now.ms + (member.session_timeout_ms if timeout_ms is None else timeout_ms)

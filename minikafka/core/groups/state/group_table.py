@@ -8,6 +8,7 @@ from typing import TypeAlias
 from weakref import WeakSet
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.event_reasons import RebalanceReason
 from minikafka.core.base.events import RebalanceStarted
 from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.seeds import Generator, Seeds, random_id
@@ -40,6 +41,7 @@ class GroupTable:
         default_times: the timeouts of the consumer groups that have none of their own.
         share_asked_ms: the time of the last request to create share state, by group id.
         on_classic_rebalance: gets the event at once, because such a rebalance writes no record.
+        on_timed_out: gets the group id and the member id of each member that a timeout removes.
     """
 
     def __init__(self, limits: GroupLimits, seeds: Seeds) -> None:
@@ -59,6 +61,7 @@ class GroupTable:
         )
         self.timers = Timers()
         self.on_classic_rebalance: Callable[[RebalanceStarted], None] = lambda event: None
+        self.on_timed_out: Callable[[tuple[str, str], RebalanceReason], None] = lambda member, reason: None
         # The groups that a change of topics can outdate. A deleted group drops out by itself.
         self._checked_groups: WeakSet[HeartbeatGroup] = WeakSet()
         self._seeds = seeds

@@ -1,0 +1,50 @@
+"""Notes how the members of groups begin and end."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from minikafka.broker.clients.handovers import Departure, Tenure
+
+if TYPE_CHECKING:
+    from minikafka.broker.clients.connections import Consumer
+    from minikafka.broker.clients.group_history import GroupHistory
+    from minikafka.broker.clients.writes import WriteLedger
+
+_TOLERANCE = 0.9
+"""The share of a timeout that counts as all of it, because a client starts its timer before the brokers see anything."""
+
+
+def begin_tenure(consumer: Consumer, now_ms: int) -> Tenure:
+    """Return the tenure of a member, which is new unless the last one goes on."""
+    former = consumer.tenure
+    if former is not None:
+        if former.departure is None and former.member_id == consumer.member_id:
+            return former
+        former.has_returned = True
+    consumer.tenure = Tenure(consumer.member_id, consumer.client_id, now_ms, now_ms)
+    return consumer.tenure
+
+
+def classify_expiry(consumer: Consumer) -> Departure:
+    """Return what the connection of a member shows when its session expires."""
+    socket = consumer.connection.socket
+    if consumer.is_gone:
+        return "killed"
+    return "silent" if socket is not None and socket.can_respond and not socket.is_held_up else "unreachable"
+
+
+def end_tenure(tenure: Tenure, departure: Departure, group: GroupHistory, writes: WriteLedger, now_ms: int) -> None:
+    """Note a departure, and whether the member has held uncommitted records for its rebalance timeout."""
+    tenure.departure, tenure.departed_ms = departure, now_ms
+    since_ms = now_ms - _TOLERANCE * tenure.rebalance_timeout_ms
+    # An automatic commit can still follow the last poll.
+    for progress in group.progress.values() if tenure.advanced_before_ms <= since_ms else ():
+        progress.catch_up()
+        for trail in progress.trails:
+            if trail.tenure is tenure and trail.reading is not None:
+                first = max(trail.next_unconfirmed, progress.committed or 0)
+                is_held = first < trail.reading.records_end and writes.was_stored_by(
+                    progress.partition, first, since_ms
+                )
+                tenure.has_held_records |= is_held
