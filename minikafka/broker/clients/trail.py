@@ -208,7 +208,8 @@ class Trail:
                 self._explain_jump(origin, move, past)
             else:
                 self.explain_start(move, past)
-        if question is not None and question.offset in (None, offset) and not keeps_records:
+        is_handed_over = not keeps_records or claim.consumer.tenure is not self.tenure
+        if question is not None and question.offset in (None, offset) and is_handed_over:
             self._hand_over(claim.consumer.tenure, offset, past.rewind)
         else:
             self._note_seek(offset, past)

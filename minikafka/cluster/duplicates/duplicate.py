@@ -19,6 +19,8 @@ SENT_AGAIN_CAUSE = (
     "the earlier write went well, so the application has written an equal record, "
     "on purpose or because it has processed its input twice"
 )
+_WAIT = "wait for the result of a write, instead of sending it again after a timeout or an error"
+_IDEMPOTENCE = "set enable.idempotence=true, or let the consumers drop repeats if the client lacks that"
 
 
 class Duplicate(Struct, frozen=True, gc=False):
@@ -49,17 +51,15 @@ class Duplicate(Struct, frozen=True, gc=False):
 def describe_cause(write: Write, trouble: Trouble) -> str:
     """Return what went wrong with a write whose records came again, and the cure."""
     if trouble == "slow-response":
-        problem = "but its response was slow"
+        problem = "its response was slow"
     elif write.error_code in (ErrorCode.NONE, ErrorCode.NETWORK_EXCEPTION):
-        problem = "but not acknowledged, because its response was lost"
+        problem = "it was not acknowledged, because its response was lost"
     else:
-        problem = f"but not acknowledged, because its response was {ErrorCode(write.error_code).name}"
-    wait = "wait for the outcome of a write instead of sending it again after a timeout"
+        problem = f"it was not acknowledged, because its response was {ErrorCode(write.error_code).name}"
     if write.is_idempotent:
-        cure = f"The application may have resent it: let the producer retry, and {wait}"
+        cure = f"The application may have resent it: {_WAIT}"
+    elif trouble == "slow-response":
+        cure = f"The application may have resent it: {_WAIT}. If the client has retried by itself, {_IDEMPOTENCE}"
     else:
-        cure = (
-            f"The producer is not idempotent: set enable.idempotence=true, and {wait}. "
-            "If the client has no such setting, let consumers drop the repeats"
-        )
-    return f"a write was stored, {problem}, and it came again. {cure}"
+        cure = f"The producer is not idempotent: {_IDEMPOTENCE}. Leave the retries to the client"
+    return f"a write was stored and then sent again; {problem}. {cure}"

@@ -162,5 +162,7 @@ def _describe_overtaken(overtakings: Iterable[Overtaking], *, has_arrived: bool 
     elif has_arrived is False:
         cure = "Let the producer retry, and check the result of each write"
     else:
-        cure = "Wait for each send, or set max.in.flight.requests.per.connection=1 if the client has it"
+        cure = (
+            "Wait for the result of each send before the next; in Java or librdkafka, enable.idempotence=true is enough"
+        )
     return Cause(f"{refusal}. {outcome}. {cure}")
