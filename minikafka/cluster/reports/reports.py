@@ -24,7 +24,8 @@ class Reports:
 
         Lines that name a likely cause of a failure come first: a call that has blocked the brokers'
         event loop, a member that holds up its group, lost records, an ISR below `min.insync.replicas`,
-        a failed login or request, expired offsets, or skipped records. Internal
+        a failed login or request, expired offsets, or skipped records. Others are a write that was stored twice,
+        records that a group was sent again, a batch that was overtaken, and a key in two partitions. Internal
         topics are included if they have a problem. Failed waits show this text.
 
         Each line about a client says whether it is still connected. Clients with the same

@@ -1,4 +1,4 @@
-"""Any order of fixtures gives the same records, losses and missed records as setting them up afresh."""
+"""Any order of fixtures gives the same records, losses, missed records and duplicates as setting them up afresh."""
 
 from __future__ import annotations
 
@@ -84,6 +84,7 @@ def observe(request, kafka_session):
                 "records": [each.offset for each in kafka.records(name)],
                 "lost": [(each.offset, kafka.committed_by(each)) for each in kafka.lost_records(name)],
                 "missed": [(each.start_offset, each.end_offset, each.reason) for each in missed],
+                "duplicates": [(each.record.offset, each.reason) for each in kafka.duplicate_records(name)],
             }
         # These two ledgers show in an answer only after a further fault.
         inner, thread = async_cluster_and_thread_of(kafka)
@@ -167,7 +168,7 @@ def test_six_orders_give_the_answers_of_fresh_fixtures(tmp_path: Path, seed: int
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("ledger", range(4))
+@pytest.mark.parametrize("ledger", range(5))
 def test_answers_differ_if_a_ledger_is_left_out_of_the_merge(tmp_path: Path, ledger: int) -> None:
     afresh = answers_afresh(tmp_path, seed=0)
     assert answers(tmp_path, 0, 1, LEFT_OUT=str(ledger)) != [afresh] * 2

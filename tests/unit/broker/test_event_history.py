@@ -6,7 +6,14 @@ from types import SimpleNamespace
 import pytest
 
 from minikafka.broker.event_history import EVENTS_MAX, FLOOD_MAX, EventHistory
-from minikafka.core.base.events import BrokerChanged, ControllerChanged, RebalanceStarted, RetentionApplied
+from minikafka.core.base.events import (
+    BatchOvertaken,
+    BrokerChanged,
+    CommitWentBack,
+    ControllerChanged,
+    RebalanceStarted,
+    RetentionApplied,
+)
 from minikafka.core.log.epoch_cache import EpochCache
 from tests.support.logs import own_messages, own_records
 
@@ -60,6 +67,18 @@ def test_deletions_by_retention_push_no_other_event_out(at_once):
     assert first == FENCED
     assert FLOOD_MAX // 2 <= len(kept) <= FLOOD_MAX
     assert (deletions[-len(kept) :], history.dropped) == (kept, len(deletions) - len(kept))
+
+
+def test_commits_and_overtaken_batches_push_no_other_event_out():
+    history = EventHistory()
+    commit = CommitWentBack(reason="backwards", offset=1, previous=2, client_id="a", member_id="b")
+    order = BatchOvertaken(reason="overtaken", client_id="a", count=1, error="NOT_ENOUGH_REPLICAS", offset=1)
+    history.record(FENCED, order)
+    history.record(*[commit] * EVENTS_MAX)
+    assert list(history.events)[:2] == [FENCED, order]
+    history.record(*[order] * EVENTS_MAX)
+    assert history.events[0] == FENCED
+    assert len(history.events) <= 1 + 2 * FLOOD_MAX
 
 
 def test_deposed_controller_that_notices_it_late_adds_no_event():

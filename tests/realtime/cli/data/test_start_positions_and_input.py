@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from confluent_kafka import Producer
 
-from minikafka import AsyncCluster, Cluster, KafkaError, Record
+from minikafka import AsyncCluster, Cluster, FaultRule, KafkaError, Record
 from minikafka.cli import main
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.consumer import RemoteConsumer
@@ -163,7 +163,7 @@ def test_produce_writes_exactly_the_lines_before_a_refused_one(
 
 def test_produce_finds_the_refused_line_without_the_topics_configs(cluster: Cluster, cli: Cli) -> None:
     cluster.create_topic("stock", partitions=3, config={"cleanup.policy": "compact"})
-    cluster.fail_next("DescribeConfigs", "TOPIC_AUTHORIZATION_FAILED")
+    cluster.faults.add(FaultRule("DescribeConfigs", error="TOPIC_AUTHORIZATION_FAILED"))  # it may ask each broker
     _, err = cli("produce stock -f json", 1, dump_with_changed_line_38({"key": None}))
     assert "line 38 was refused" in err
     assert f"up to 58 ({len(cluster.records('stock'))} records in total)" in err

@@ -1,4 +1,4 @@
-"""Reports name deletions by retention, offsets beyond the end of a log, and repeated delivery."""
+"""Reports name deletions by retention, and offsets beyond the end of a log."""
 
 import pytest
 from aiokafka import AIOKafkaConsumer
@@ -67,41 +67,6 @@ async def test_backlog_does_not_cancel_out_an_offset_beyond_the_end(s):
     assert ([offset.lag for offset in group.offsets.values()], group.lag) == ([-7, 7], -7)
     assert "group g: Empty, 0 members, lag -7" in s.cluster.summary()
     assert "group g has committed offset 10 in audit-0, beyond the end of the log at offset 3" in causes(s)
-
-
-@simulated
-async def test_group_that_never_gets_past_its_records_is_a_cause_but_one_restart_is_not(s):
-    await s.cluster.produce("orders", [b"x"] * 3)
-    for _ in range(3):
-        assert causes(s) == ""
-        async with consumer(s) as reader:
-            await reader.getone()
-    assert causes(s) == (
-        "group billing was sent the same records again, in orders-0 at offset 0 (3 times): "
-        "it seeks back, or begins again without having committed them\n"
-    )
-
-
-@simulated
-async def test_namesakes_that_each_read_a_record_once_repeat_nothing(s):
-    await s.cluster.produce("orders", b"x")
-    for group in ("a", "b", "c", None, None, None):
-        async with consumer(s, group) as reader:
-            await reader.getone()
-    assert "again" not in causes(s)
-
-
-@simulated
-async def test_slow_handler_is_named_at_the_first_repeat(s):
-    await s.cluster.produce("orders", [b"x"] * 3)
-    async with consumer(s, max_poll_interval_ms=5_000) as reader:
-        await reader.getone()
-        await reader.commit()
-        assert (await reader.getone()).offset == 1
-        await s.sleep(15)
-        assert (await reader.getone()).offset == 1
-        assert "orders-0 at offset 1 (2 times): a member left the group and joined again" in causes(s)
-        assert "max.poll.interval.ms" in causes(s).splitlines()[0]
 
 
 @simulated

@@ -29,7 +29,7 @@ def read(offsets, *, commits):
         reading = FetchFollower(ledger).on_fetch(reader, ORDERS, offset, REPLICA)
         FetchFollower(ledger).on_sent(reading, [SimpleNamespace(leader_epoch=0, next_offset=offset + 100)])
         if commits:
-            commit = Commit(ORDERS, offset + 100, coordinator, member, True, None)
+            commit = Commit(ORDERS, offset + 100, coordinator, member, True, None, "billing", "member")
             CommitFollower(ledger, {}.get).on_commit(ledger.group("billing"), TOPIC, commit, 1)
         if number % 500 == 0:
             sizes.append(len(pickle.dumps(ledger)))

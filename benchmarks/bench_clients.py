@@ -1,10 +1,10 @@
 """What does the history of clients cost the cluster, compared with another source tree?
 
-Consumers with the default client id use a `minikafka up` of each tree in turn. All figures are
+Clients with the default client id use a `minikafka up` of each tree in turn. All figures are
 processor time of the cluster.
 
     git worktree add ../before COMMIT
-    python -m benchmarks.bench_consumers --before ../before [--pairs 10] [--groups 500]
+    python -m benchmarks.bench_clients --before ../before [--pairs 10] [--groups 500]
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from benchmarks.report import publish, table_of
 from benchmarks.systems import ROOT
 
 REQUESTS = 10_000
+PIPELINED = 90_000
 PARTITIONS = 12
 SAMPLE = 20
 """The number of short-lived consumers in one figure."""
@@ -40,9 +41,9 @@ class Served:
         self._process = psutil.Process(process.pid)
         self._config = {"bootstrap.servers": process.stdout.readline().strip().partition("=")[2], "log_level": 0}
 
-    def write(self, topic: str, partitions: int, batches: int) -> None:
+    def write(self, topic: str, partitions: int, batches: int, in_flight: int = 1_000_000) -> None:
         """Write batches of one record to each partition."""
-        producer = Producer({**self._config, "batch.num.messages": 1})
+        producer = Producer({**self._config, "batch.num.messages": 1, "max.in.flight": in_flight})
         for number in range(partitions * batches):
             producer.produce(topic, b"one coffee", partition=number % partitions)
         assert producer.flush(120) == 0
@@ -78,15 +79,21 @@ def serve(tree: Path) -> Iterator[Served]:
 
 
 def measure_requests(tree: Path) -> dict[str, float]:
-    """Return the microseconds of a Fetch with one record, and of a commit."""
+    """Return the microseconds of a Produce and a Fetch with one record, and of a commit."""
     with serve(tree) as cluster:
-        cluster.write("single", 1, REQUESTS)
+        serial_ms = cluster.cost_ms(lambda: cluster.write("single", 1, REQUESTS, in_flight=1))
+        pipelined_ms = cluster.cost_ms(lambda: cluster.write("wide", 1, PIPELINED))
         with closing(cluster.consumer("billing", "single")) as consumer:
             records = []
             fetch_ms = cluster.cost_ms(lambda: records.extend(consumer.consume(REQUESTS, 120)))
             assert len(records) == REQUESTS
             commit_ms = cluster.cost_ms(lambda: [consumer.commit(message=each, asynchronous=False) for each in records])
-    return {"Fetch, µs": 1000 * fetch_ms / REQUESTS, "commit, µs": 1000 * commit_ms / REQUESTS}
+    return {
+        "Produce, µs": 1000 * serial_ms / REQUESTS,
+        "pipelined Produce, µs": 1000 * pipelined_ms / PIPELINED,
+        "Fetch, µs": 1000 * fetch_ms / REQUESTS,
+        "commit, µs": 1000 * commit_ms / REQUESTS,
+    }
 
 
 def measure_groups(groups: int) -> dict[str, float]:
@@ -132,13 +139,13 @@ def main() -> None:
     for title in samples["now"][0]:
         before, now = ([sample[title] for sample in samples[name]] for name in ("before", "now"))
         change = statistics.median(new / old - 1 for old, new in zip(before, now, strict=True))
-        medians = (f"{statistics.median(each):.0f}" for each in (before, now))
+        medians = (f"{statistics.median(each):.1f}" for each in (before, now))
         requests.add_row(title, *medians, f"{100 * change:+.1f} %")
     costs = measure_groups(options.groups)
     groups = table_of("with a new group", "ms")
     for title, cost in costs.items():
         groups.add_row(title, f"{cost:.1f}")
-    publish("consumers", [requests, groups], {"samples": samples, "groups": costs}, options.output)
+    publish("clients", [requests, groups], {"samples": samples, "groups": costs}, options.output)
 
 
 if __name__ == "__main__":
