@@ -22,7 +22,7 @@ COMMANDS_BY_JOB = {
     _DAILY: {
         "up": "cluster", "down": "cluster", "ps": "cluster", "logs": "cluster", "run": "cluster",
         "status": "control", "top": "control", "wait": "faults", "topics": "topics", "groups": "groups",
-        "produce": "records", "consume": "records", "lost": "control",
+        "produce": "records", "consume": "records", "lost": "control", "duplicates": "control",
     },
     _TESTS: {"check": "check", "matrix": "matrix", "bench": "bench"},
     "Work with a single broker and its files": {"broker": "cluster", "health": "cluster", "recover": "records"},

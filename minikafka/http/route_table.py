@@ -8,6 +8,7 @@ from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http import actions, admin_routes, fault_routes, partition_records, settings_routes, structs, views
 from minikafka.http.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
+from minikafka.http.duplicate_routes import DuplicatesBody, DuplicatesQuery, get_duplicates
 from minikafka.http.feed import EventListener
 from minikafka.http.loss_routes import LossesBody, LossesQuery, get_losses
 from minikafka.http.missed_routes import (
@@ -63,6 +64,8 @@ _READING = (
           get_replica_record, ReplicaRecordBody, query=ReplicaRecordQuery, errors=(404,)),
     Route("GET", "/v1/losses", "losses", "List the acknowledged records that are lost, and why.",
           get_losses, LossesBody, query=LossesQuery, errors=(404,)),
+    Route("GET", "/v1/duplicates", "duplicates", "List the records that a topic has twice, and why.",
+          get_duplicates, DuplicatesBody, query=DuplicatesQuery, errors=(404,), seconds=None),
     Route("GET", "/v1/groups", "groups", "List all groups with members, offsets and lag.",
           views.get_groups, structs.GroupsBody),
     Route("GET", "/v1/groups/missed", "missed_records", "List the records that a group has missed, and why.",

@@ -17,6 +17,7 @@ EARLY_END, END = 1_213, 1_279
 EARLY_COMMIT, COMMIT = 101, 127
 LAG = END - COMMIT
 VALUES = [b"first-order", *[b"-"] * (EARLY_END - 2), b"early-order", *[b"-"] * (END - EARLY_END - 1), b"last-order"]
+DUPLICATES = len(VALUES) - len(set(VALUES))
 TOPICS = ["_schemas", "invoices", "orders", "receipts"]
 GROUPS = ["auditors", "billing", "shipping"]
 TRANSACTIONAL_IDS = ["early-till", "late-till"]

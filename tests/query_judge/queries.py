@@ -49,6 +49,7 @@ _VARIANTS = {
     "top": [["--once"]],
     "topics describe": [[], ["orders"]],
     "lost": [[], ["receipts", "--format", "json"], ["--group", "auditors"]],
+    "duplicates": [[], ["orders"]],
 }
 """The further words of the commands that would not end without them, or that have several kinds of output."""
 
@@ -160,8 +161,8 @@ def _run(words: list[str]) -> Answer:
     with redirect_stdout(out), redirect_stderr(err):
         code = main(words)
     printed, complaint = (stream.buffer.getvalue().decode() for stream in (out, err))
-    # `lost` exits with 1 if it has found something, which is an answer.
-    has_failed = code != 0 and (words[0] != "lost" or "minikafka lost:" in complaint)
+    # These commands exit with 1 if they have found something, which is an answer.
+    has_failed = code != 0 and (words[0] not in ("lost", "duplicates") or f"minikafka {words[0]}:" in complaint)
     return Answer(has_failed, complaint if has_failed else printed + complaint, printed)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from tests.query_judge.account import FACTS, GROUPS, LAG, OUTDATED, TOPICS, TRANSACTIONAL_IDS, VALUES
+from tests.query_judge.account import DUPLICATES, FACTS, GROUPS, LAG, OUTDATED, TOPICS, TRANSACTIONAL_IDS, VALUES
 from tests.query_judge.queries import Answer, Query
 from tests.query_judge.states import State
 
@@ -54,6 +54,8 @@ _EXACT = {
     ),
     r"GET /v1/brokers$": lambda body: sum(each["leads"] != 0 for each in body["brokers"]) > 0,
     r"missed\?group=auditors": lambda body: body["missed"] or body["offline"],
+    r"duplicates\?topic=orders": lambda body: body["count"] == DUPLICATES,
+    r"minikafka duplicates( orders)?$": lambda printed: f"orders has {DUPLICATES:,} duplicates" in printed,
     r"consume orders": lambda printed: printed.encode().split() == VALUES,
     r"topics list": lambda printed: printed.split() == TOPICS,
     r"groups list": lambda printed: printed.split() == GROUPS,

@@ -8,7 +8,7 @@ import click
 
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import Number
-from minikafka.cli.commands.shared import HTTP_SECONDS, http_option, http_options, timeout_option
+from minikafka.cli.commands.shared import HTTP_SECONDS, command_config_option, http_option, http_options, timeout_option
 
 commands = Group()
 
@@ -51,6 +51,33 @@ def show_lost_records(**options: Any) -> int:
     from minikafka.cli.control.lost_command import print_losses
 
     return print_losses(**options)
+
+
+@commands.command("duplicates")
+@argument("topic", required=False, metavar="[TOPIC]", help="The default is all topics but the internal ones.")
+@option(
+    "--by",
+    metavar="key",
+    help="Compare only the keys, and leave out records without one. Default: compare keys and values.",
+)
+@http_option
+@option(
+    "--bootstrap-servers",
+    "--bootstrap-server",
+    "-b",
+    metavar="HOST:PORT,...",
+    help="Brokers of any Kafka cluster. Without the HTTP API of minikafka, the causes are unknown.",
+)
+@command_config_option
+@timeout_option(HTTP_SECONDS)
+def show_duplicates(**options: Any) -> int:
+    """Show which records a topic has twice, and why.
+
+    The exit code is 1 if there are any.
+    """
+    from minikafka.cli.control.duplicates_command import print_duplicates
+
+    return print_duplicates(**options)
 
 
 @commands.command("top")

@@ -22,6 +22,11 @@ http_option = option(
     help="URL of the cluster's HTTP API. If it requires a token, set MINIKAFKA_HTTP_TOKEN. Default: the cluster of "
     "this project, or without one http://127.0.0.1:8080.",
 )
+command_config_option = option(
+    "--command-config",
+    metavar="FILE",
+    help="Properties file with Java client settings for TLS and SASL. Default: MINIKAFKA_COMMAND_CONFIG.",
+)
 engine_option = option(
     "--engine", metavar="NAME", help="Run on this machine (local, the default) or on a Dask cluster (dask)."
 )
@@ -54,11 +59,7 @@ def connection_options(command: Callable[..., int]) -> Callable[..., int]:
         help="Brokers of any Kafka cluster. Default: those in --command-config, then MINIKAFKA_BOOTSTRAP_SERVERS, "
         "then the cluster of this project, or without one 127.0.0.1:9092.",
     )
-    @option(
-        "--command-config",
-        metavar="FILE",
-        help="Properties file with Java client settings for TLS and SASL. Default: MINIKAFKA_COMMAND_CONFIG.",
-    )
+    @command_config_option
     @timeout_option(30.0)
     @wraps(command)
     def run(bootstrap_servers: str | None, command_config: str | None, timeout_s: float, **options: Any) -> int:

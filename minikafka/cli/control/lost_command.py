@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 
 from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.control.missed_command import show_missed_records
+from minikafka.cli.control.record_preview import preview
 from minikafka.cli.control.replay_advice import ReplayAddress, describe_left_out, show_groups, show_replay
 from minikafka.cli.data.missed_notes import mention_missed_records
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
@@ -23,11 +24,10 @@ from minikafka.cli.terminal.output import (
     show_verdict,
 )
 from minikafka.cli.terminal.text import Harm
-from minikafka.core.base.words import escape_control_characters, format_count, format_offsets
+from minikafka.core.base.words import format_count, format_offsets
 
 COMMAND = "minikafka lost"
 _SHOWN_RECORDS_MAX = 10
-_SHOWN_CHARACTERS_MAX = 32
 _ONLY_UP_KNOWS = (
     "Only a cluster of `minikafka up` knows its lost records, because it compares the logs of all brokers in one "
     "process. The brokers of `minikafka broker` and of Apache Kafka cannot do that."
@@ -98,7 +98,7 @@ def _show_on_terminal(losses: Sequence[Mapping[str, Any]]) -> None:
         show_text(f"Why: {loss['cause']}.")
         if loss["setting"] is not None:
             show_text(f"Fix: use {loss['setting']}.")
-        rows = [(str(each["offset"]), _preview(each["key"]), _preview(each["value"])) for each in loss["records"]]
+        rows = [(str(each["offset"]), preview(each["key"]), preview(each["value"])) for each in loss["records"]]
         show_table(None, ("offset", "key", "value"), rows)
         if rows and (hidden := loss["count"] - loss["not_kept"] - len(rows)):
             show_text(f"… and {hidden:,} more")
@@ -106,14 +106,6 @@ def _show_on_terminal(losses: Sequence[Mapping[str, Any]]) -> None:
             show_text(f"The content of {format_count(loss['not_kept'], 'record')} is unknown.")
         show_groups(loss.get("committed_by", ()))
         show_text("")
-
-
-def _preview(data: str | Mapping[str, str] | None) -> str:
-    if data is None:
-        return "null"
-    text = data if isinstance(data, str) else f"base64 {data['base64']}"
-    text = escape_control_characters(text[: _SHOWN_CHARACTERS_MAX + 1])
-    return text if len(text) <= _SHOWN_CHARACTERS_MAX else f"{text[: _SHOWN_CHARACTERS_MAX - 1]}…"
 
 
 def _print_records(api: ApiClient, query: Mapping[str, str]) -> int:

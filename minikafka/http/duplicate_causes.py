@@ -1,0 +1,116 @@
+"""Finds a topic's duplicates in small steps and groups them by cause, without I/O.
+
+The route returns the result. `minikafka duplicates` computes the same one itself if a cluster has no HTTP API.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import chain, islice
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, TypeVar
+
+if TYPE_CHECKING:
+    from minikafka.cluster.duplicates.duplicate import Duplicate
+    from minikafka.cluster.duplicates.write_index import WriteIndex
+    from minikafka.cluster.views.partition_state import Record
+
+T = TypeVar("T")
+
+EXAMPLES_MAX = 5
+REASONS = ("unacknowledged", "slow-response", "sent-again", "unknown")
+"""The reasons that have a cure come first."""
+_RECORDS_AT_ONCE = 2_000
+"""The number of records in one step, which takes a few milliseconds."""
+
+
+class Comparison:
+    """Compares the records of one topic. Call `add` for all of them, and then exhaust `find_in_steps`.
+
+    Attributes:
+        duplicates: the result, ordered by partition and offset.
+    """
+
+    def __init__(self, topic: str, *, is_by_key: bool) -> None:
+        self.duplicates: list[Duplicate] = []
+        self._topic = topic
+        self._is_by_key = is_by_key
+        self._identify = attrgetter("key") if is_by_key else attrgetter("key", "value")
+        self._records: list[Record] = []
+        self._hashes: list[int] = []
+        self._hash_counts: Counter[int] = Counter()
+        self._keyless = 0
+        self._by_cause: dict[str, list[Duplicate]] = {}
+
+    def add(self, records: Sequence[Record]) -> None:
+        """Take the next records in the order of partition and offset.
+
+        Records without a key have no key in common, so a comparison by key leaves them out.
+        """
+        compared = [record for record in records if record.key is not None] if self._is_by_key else records
+        hashes = list(map(hash, map(self._identify, compared)))
+        self._keyless += len(records) - len(compared)
+        self._records += compared
+        self._hashes += hashes
+        self._hash_counts.update(hashes)
+
+    def find_in_steps(self, writes: WriteIndex | None = None) -> Iterator[None]:
+        """Fill `duplicates`, and yield whenever other work should get a turn."""
+        from minikafka.cluster.duplicates.finder import pair_duplicates
+
+        # The finder prepares its input in one step, so it gets only the records that may have an equal one.
+        suspects: list[Record] = []
+        for chunk in _in_chunks(zip(self._records, self._hashes, strict=True)):
+            suspects += [record for record, mark in chunk if self._hash_counts[mark] > 1]
+            yield
+        by_partition: defaultdict[int, list[Duplicate]] = defaultdict(list)
+        for pairs in _in_chunks(pair_duplicates(suspects, self._identify if self._is_by_key else None, writes)):
+            for duplicate, _, _ in pairs:
+                by_partition[duplicate.record.partition].append(duplicate)
+            yield
+        for duplicates in _in_chunks(chain.from_iterable(by_partition[number] for number in sorted(by_partition))):
+            self.duplicates += duplicates
+            for duplicate in duplicates:
+                self._by_cause.setdefault(duplicate.cause, []).append(duplicate)
+            yield
+
+    def overview(self) -> dict[str, Any]:
+        """Return the fields of the route's response that depend neither on the page nor on open transactions."""
+        groups = sorted(self._by_cause.values(), key=lambda group: (REASONS.index(group[0].reason), -len(group)))
+        return {
+            "topic": self._topic,
+            "compared": len(self._records),
+            "keyless": self._keyless,
+            "count": len(self.duplicates),
+            "causes": [
+                {
+                    "reason": group[0].reason,
+                    "cause": group[0].cause,
+                    "count": len(group),
+                    "examples": list(map(describe_duplicate, group[:EXAMPLES_MAX])),
+                }
+                for group in groups
+            ],
+        }
+
+
+def _in_chunks(items: Iterator[T]) -> Iterator[list[T]]:
+    while chunk := list(islice(items, _RECORDS_AT_ONCE)):
+        yield chunk
+
+
+def describe_duplicate(duplicate: Duplicate) -> dict[str, Any]:
+    """Return a duplicate as in responses."""
+    return {
+        "record": _describe_record(duplicate.record),
+        "first": _describe_record(duplicate.first),
+        "client_id": duplicate.client_id,
+        "reason": duplicate.reason,
+        "cause": duplicate.cause,
+    }
+
+
+def _describe_record(record: Record) -> dict[str, Any]:
+    fields = {name: getattr(record, name) for name in ("partition", "offset", "timestamp_ms", "key", "value")}
+    return {**fields, "headers": [{"key": key, "value": value} for key, value in record.headers]}
