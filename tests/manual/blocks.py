@@ -264,7 +264,7 @@ def _broken_python(page: str, found: list[Block], folder: Path) -> list[str]:
             (folder / name).write_text(text, "utf-8")
         files.append(name)
     options = ["-c", os.devnull, "--rootdir", ".", "-q", "--tb=short"]  # as in a user's project
-    command = [sys.executable, "-X", "dev", "-m", "pytest", *options, *files]
+    command = [sys.executable, "-X", "dev", "-m", "pytest", "-p", "tests.false_alarms", *options, *files]
     code, output = _run(command, folder, dict(os.environ))
     if code == 0:
         return []
