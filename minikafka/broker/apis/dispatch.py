@@ -530,12 +530,18 @@ class Dispatcher:
             client_frame: the request; None if a broker sent it.
         """
         if slot.connection.closed:
+            self._abandon_writes(slot)
             return
         observer = self._broker.observer
         if observer is not None:
             from_broker = client_frame is None
             observer.on_response_ready(header.api_key, header.api_version, request, value, from_broker)
         self._write_response(header, request, value, slot, client_frame)
+
+    def _abandon_writes(self, slot: ResponseSlot) -> None:
+        """Report the writes of a request that has outlasted its connection."""
+        if slot.receipts:
+            self._clients.writes.on_connection_ended(self._broker.node_id, slot.connection.record_id)
 
     def _write_response(
         self,
@@ -563,6 +569,8 @@ class Dispatcher:
             if client_frame is not None and self._races is not None:
                 self._races.on_response(REGISTERED[key].key, request, response, self._broker.image)
         connection = slot.connection
+        if connection.closed:
+            self._abandon_writes(slot)
         if connection.client_has_left and buffers:
             connection.note_response_to_closed_socket()
         links = self._links

@@ -200,9 +200,10 @@ class WriteLedger:
                 if batch is not None:
                     self._add_troubled(write, batch)
 
-    def on_connection_ended(self, broker: int, connection: int) -> None:
-        """Note that the waiting writes of a connection get no response; 0 stands for the calls within this process."""
-        for write in [each for each in self._waiting if each.connection == connection and each.broker == broker]:
+    def on_connection_ended(self, broker: int, connection: int | None = None) -> None:
+        """Note that the waiting writes of a connection, or else of a whole broker, get no response."""
+        ended = [each for each in self._waiting if each.broker == broker and connection in (None, each.connection)]
+        for write in ended:
             self._add_troubled(write, self._waiting.pop(write))
 
     def _add_troubled(self, write: Write, batch: Batch) -> None:

@@ -282,7 +282,7 @@ class Node:
 
     def fail_pending_calls(self) -> None:
         """Fail all pending calls to this broker with ChannelClosed."""
-        self.broker.clients.writes.on_connection_ended(self.node_id, 0)
+        self.broker.clients.writes.on_connection_ended(self.node_id)
         for waiter in tuple(self._callers):
             if not waiter.done():
                 waiter.set_exception(ChannelClosed(f"broker {self.node_id} has stopped"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import TypeAlias
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.duplicate_records import index_writes
@@ -14,6 +15,9 @@ from minikafka.core.base.events import PartitionsAdded
 from minikafka.core.base.ids import Offset
 from minikafka.core.base.words import format_client, format_count, format_list, name_some
 from minikafka.core.metadata.names import is_internal_topic
+
+_KeysOfBatch: TypeAlias = tuple[int, Offset, list[bytes]]
+"""The partition, the last offset and the keys of a batch."""
 
 _LINES_MAX = 3
 _KEY_BYTES_MAX = 40
@@ -38,23 +42,32 @@ def describe_split_keys(brokers: Brokers) -> list[str]:
     lines: list[str] = []
     partial: list[str] = []
     for topic, own in sorted(filled.items(), key=lambda item: sum(log.end - log.start for log in item[1].values())):
-        writes, placements, is_complete = index_writes(brokers, topic), [], True
+        batches: list[_KeysOfBatch] = []
+        is_complete = True
         for number, log in own.items():
             sample = LogSample(share := budget // left)
-            for offset, keys in _read_both_ends(log, sample):
-                stored = writes.find(number, offset) if keys else None
-                placements += [Placement(key, number, stored and (stored.write.client_id or "")) for key in keys]
+            batches += [(number, offset, keys) for offset, keys in _read_both_ends(log, sample)]
             budget, left, is_complete = budget - share + sample.left, left - 1, is_complete and sample.is_complete
         former = [event.previous for event in growth if event.topic == topic]
-        found = explain_split_keys(placements, len(logs[topic]), former)
+        found = explain_split_keys(_place_if_any_is_split(brokers, topic, batches), len(logs[topic]), former)
         lines += [_describe(topic, len(logs[topic]), each, is_complete=is_complete) for each in found]
-        partial += [topic] * (not is_complete and (bool(placements) or budget <= 0))
+        partial += [topic] * (not is_complete)
     lines = truncate_lines(sorted(lines, key=lambda line: not isinstance(line, Cause)), _LINES_MAX)
     if partial:
         lines.append(
             f"only the first and the last records of {name_some(partial)} were compared for keys in two partitions"
         )
     return lines
+
+
+def _place_if_any_is_split(brokers: Brokers, topic: str, batches: Sequence[_KeysOfBatch]) -> Iterator[Placement]:
+    """Yield the keys with their clients. Looking those up costs more than finding that no key is split."""
+    firsts: dict[bytes, int] = {}
+    if any(firsts.setdefault(key, number) != number for number, _, keys in batches for key in keys):
+        writes = index_writes(brokers, topic)
+        for number, offset, keys in batches:
+            stored = writes.find(number, offset)
+            yield from (Placement(key, number, stored and (stored.write.client_id or "")) for key in keys)
 
 
 def _read_both_ends(log: CommittedLog, sample: LogSample) -> Iterator[tuple[Offset, list[bytes]]]:
