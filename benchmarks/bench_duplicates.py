@@ -69,7 +69,9 @@ def measure_memory(writes: int, connections: int) -> Iterator[float]:
     limits = {"log.retention.bytes": 1 << 20, "log.segment.bytes": 1 << 20, "log.retention.check.interval.ms": 100}
     with Cluster(brokers=1, topics=["orders"], config={**limits, "log.initial.task.delay.ms": 0}) as kafka:
         batch = build_batch([DecodedRecord(0, int(time.time() * 1000), None, b"one coffee")])
-        request = ProduceRequest(None, 1, 30_000, [ProduceTopic("orders", None, [ProducePartition(0, batch.view)])])
+        request = ProduceRequest(
+            None, 1, 30_000, [ProduceTopic("orders", None, [ProducePartition(0, memoryview(batch.view))])]
+        )
         host, port = kafka.bootstrap_servers.split(":")
         each = writes // connections
         for number in range(1, connections + 1):
@@ -93,7 +95,7 @@ def main() -> None:
     for step, size in enumerate(sizes, 1):
         memory.add_row(f"{options.records * step // STEPS:,}", f"{size:.0f}")
     queries = table_of("topic", "records, ms", "duplicate_records, ms", "ratio", "summary, ms")
-    samples = {}
+    samples: dict[str, dict[str, float]] = {}
     for title, (share, size, times) in TOPICS.items():
         count = int(options.records * share)
         records, duplicates, summary = (samples.setdefault(title, measure_queries(count, size, times))).values()

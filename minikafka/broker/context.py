@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from minikafka.broker.broker import Broker
-    from minikafka.broker.clients.writes import Write
+    from minikafka.broker.clients.write import Write
     from minikafka.broker.shared_rounds import SharedRound
     from minikafka.core.base.ids import Offset, TopicPartition
     from minikafka.core.metadata.image import MetadataImage

@@ -10,7 +10,7 @@ from typing import Generic, TypeVar
 
 from msgspec import Struct
 
-from minikafka.broker.clients.writes import Write
+from minikafka.broker.clients.write import Write
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import DelayedOperation, Purgatory
 from minikafka.core.base.deferred import Deferred

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 from msgspec import structs
 
-from minikafka.broker.apis.refused_writes import note_faulty_produce
+from minikafka.broker.apis.producer_writes import note_faulty_produce
 from minikafka.broker.apis.registry import CloseConnection, Registration
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import Alarm, Condition, wait_for

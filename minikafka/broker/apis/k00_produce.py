@@ -35,9 +35,9 @@ from minikafka.broker.apis.produce_transactions import (
     has_transactional_batch,
     verify_transactions,
 )
-from minikafka.broker.apis.refused_writes import note_refusal
+from minikafka.broker.apis.producer_writes import note_append, note_refusal
 from minikafka.broker.apis.registry import CloseConnection, api_handler
-from minikafka.broker.clients.writes import Write
+from minikafka.broker.clients.write import Write
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import TransactionUnverified, UnverifiedTransaction
 from minikafka.broker.partition import Partition
@@ -263,7 +263,7 @@ def _append_partition_batch(
     if config.compression_type != "producer":
         batch = _recompress_for_topic(batch, config)
     info = leader.append(batch, acks, now_timestamp_ms)
-    write = broker.clients.writes.on_appended(partition, batch, info, acks, context)
+    write = note_append(partition, batch, info, acks, context)
     if info.duplicate:
         _record_write_not_stored("duplicate", name, partition_data, context)
     else:

@@ -16,6 +16,6 @@ explain the rules.
     whose connection?         claims.py, claim_table.py, ownership.py
     what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, record_sets.py
     why was it sent again?    handovers.py, departures.py
-    what became of a write?   writes.py, refusals.py
+    what became of a write?   writes.py, write.py, refusals.py
     coordinator_watcher.py    lets a service find its own clients
 """

@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 
 _TOLERANCE = 0.9
 """The share of a timeout that counts as all of it, because a client starts its timer before the brokers see anything."""
+_LATENESS = 1.25
+"""A client notices within this multiple of the timeout that its application has not polled."""
 
 
 def begin_tenure(consumer: Consumer, now_ms: int) -> Tenure:
@@ -22,7 +24,7 @@ def begin_tenure(consumer: Consumer, now_ms: int) -> Tenure:
         if former.departure is None and former.member_id == consumer.member_id:
             return former
         former.has_returned = True
-    consumer.tenure = Tenure(consumer.member_id, consumer.client_id, now_ms, now_ms)
+    consumer.tenure = Tenure(consumer.member_id, consumer.client_id, now_ms, now_ms, now_ms)
     return consumer.tenure
 
 
@@ -38,13 +40,14 @@ def end_tenure(tenure: Tenure, departure: Departure, group: GroupHistory, writes
     """Note a departure, and whether the member has held uncommitted records for its rebalance timeout."""
     tenure.departure, tenure.departed_ms = departure, now_ms
     since_ms = now_ms - _TOLERANCE * tenure.rebalance_timeout_ms
-    # An automatic commit can still follow the last poll.
-    for progress in group.progress.values() if tenure.advanced_before_ms <= since_ms else ():
+    for progress in group.progress.values() if tenure.joined_ms <= since_ms else ():
         progress.catch_up()
         for trail in progress.trails:
-            if trail.tenure is tenure and trail.reading is not None:
-                first = max(trail.next_unconfirmed, progress.committed or 0)
-                is_held = first < trail.reading.records_end and writes.was_stored_by(
-                    progress.partition, first, since_ms
-                )
-                tenure.has_held_records |= is_held
+            reading, first = trail.reading, max(trail.next_unconfirmed, progress.committed or 0)
+            if trail.tenure is not tenure or reading is None or first >= reading.records_end:
+                continue
+            delivery = reading.connection.deliveries.get(reading.key)
+            if delivery is not None and now_ms - _LATENESS * tenure.rebalance_timeout_ms <= delivery.at_ms <= since_ms:
+                tenure.has_held_records = tenure.has_left_on_time = True
+            elif tenure.advanced_before_ms <= since_ms:  # one automatic commit can still follow the last poll
+                tenure.has_held_records |= writes.was_stored_by(progress.partition, first, since_ms)

@@ -278,11 +278,15 @@ class GroupLedger:
         self._left_open = {
             name: saved.groups.get(name) for name in sorted(restoration.left_open) if name in self.groups
         }
-        for name in {**self.groups, **saved.groups}:
+        # Every test restores, and most leave most groups alone.
+        changed = [name for name, each in self.groups.items() if each.saved is not saved.groups.get(name, each)]
+        for name in dict.fromkeys(
+            [*changed, *sorted(restoration.groups), *sorted(saved.groups.keys() - self.groups.keys())]
+        ):
             group, former = self.groups.get(name), saved.groups.get(name)
             if group is not None and name in restoration.groups:
                 _continue_after_restore(group, former or GroupHistory(name), restoration)
-            elif group is None or former is None or group.saved is not former:
+            else:
                 self._put_back(name, former)
         self._partitions = {key: reads for key, reads in self._partitions.items() if reads.unproven or reads.groups}
 

@@ -8,12 +8,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple, Protocol, TypeAlias
 
 from minikafka.core.base.ids import Offset
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.connections import ClientConnection
 
 HANDOVERS_MAX = 16
 """The latest handovers that a group keeps for each partition."""
@@ -22,6 +19,10 @@ _CLOSING_MS = 500
 
 Departure: TypeAlias = Literal["left", "killed", "silent", "unreachable", "late"]
 """It has left; or its session has expired while it was gone, connected or cut off; or it has missed a rebalance."""
+
+
+class _Connection(Protocol):
+    closed_ms: float
 
 
 @dataclass(slots=True, eq=False)
@@ -33,20 +34,23 @@ class Tenure:
         connection: the one on which it has left.
         leave_reason: as the client has given it (KIP-800).
         has_held_records: it had held uncommitted records for its rebalance timeout when it departed.
+        has_left_on_time: it has left one rebalance timeout after it was sent those records.
         has_returned: True if its consumer has joined again.
     """
 
     member_id: str
     client_id: str
+    joined_ms: int
     advanced_ms: int
     advanced_before_ms: int
     rebalance_timeout_ms: float = inf
     has_committed: bool = False
     departure: Departure | None = None
     departed_ms: int = 0
-    connection: ClientConnection | None = None
+    connection: _Connection | None = None
     leave_reason: str = ""
     has_held_records: bool = False
+    has_left_on_time: bool = False
     has_returned: bool = False
 
     def on_commit(self, now_ms: int, *, is_new: bool) -> None:
@@ -60,7 +64,7 @@ class Tenure:
         if self.departure == "left" and self.leave_reason:
             return "poll" in self.leave_reason
         closed_ms = now_ms if self.connection is None else min(now_ms, self.connection.closed_ms)
-        has_stayed = self.has_returned or closed_ms - self.departed_ms > _CLOSING_MS
+        has_stayed = self.has_left_on_time or self.has_returned or closed_ms - self.departed_ms > _CLOSING_MS
         return self.has_held_records and (self.departure == "late" or (self.departure == "left" and has_stayed))
 
 

@@ -298,6 +298,8 @@ class ClientHistory:
         """Note that a member has left its group, or that an administrator has removed it."""
         membership = (self.connections.get(record_id) or self._caller(client_id)).memberships.get(key)
         member = self.members_of(key[0]).get(key[1])
+        if membership is None and member and member.consumer and member.client_id == (client_id or ""):
+            membership = member.consumer.connection.memberships.get(key)  # kafka-go leaves on a new connection
         if membership is not None:
             membership.leave_reason = reason
             if member is not None and member.consumer is not None:

@@ -19,7 +19,7 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 
 if TYPE_CHECKING:
-    from minikafka.broker.clients.writes import Write
+    from minikafka.broker.clients.write import Write
     from minikafka.core.log.partition_log import PartitionLog
 
 ATTEMPTS_MAX = 100
@@ -44,12 +44,13 @@ class Overtaking(NamedTuple):
 
     Args:
         content: `content_of` its first record.
+        has_left_gap: True if the leader has accepted a higher sequence number.
     """
 
     event: BatchOvertaken
     write: Write
     content: int
-    is_idempotent: bool
+    has_left_gap: bool
 
     @property
     def partition(self) -> TopicPartition:
@@ -96,6 +97,10 @@ class _Attempt:
             and self.batch.producer_id == later.producer_id
             and not self.has_sequence_of(later)
         )
+
+    def may_have_lost_sequence_to(self, batch: Batch) -> bool:
+        """kafkajs takes a sequence number back after an error, and gives it to whichever batch it sends next."""
+        return batch.base_sequence == self.batch.base_sequence and batch.crc != self.batch.crc
 
     def has_sequence_of(self, batch: Batch) -> bool:
         own = self.batch
@@ -197,9 +202,9 @@ class Refusals:
                 by_content += [rank] * (attempt.is_open and attempt.may_change_partition)
             elif not attempt.is_open or attempt.is_over(log, batch):
                 attempt.is_open = False
-            elif attempt.has_sequence_of(batch):
+            elif attempt.has_sequence_of(batch) and not attempt.may_have_lost_sequence_to(batch):
                 found += _compare_sequences(attempt, log, batch, write)
-            elif not attempt.batch.is_transactional:
+            elif not attempt.batch.is_transactional or attempt.has_sequence_of(batch):
                 by_content.append(rank)
         if by_content:
             found += _compare_content(producer, by_content, batch, write)
@@ -216,7 +221,11 @@ def _compare_sequences(attempt: _Attempt, log: PartitionLog, batch: Batch, write
     attempt.is_open = False
     # A leader leaves a gap only before the first batch that it gets from a producer.
     first_stored = log.producers.entries[batch.producer_id].batches[0][0]
-    return [_overtaking(attempt, write, write.start)] if refused < first_stored and attempt.records else []
+    return (
+        [_overtaking(attempt, write, write.start, has_left_gap=True)]
+        if refused < first_stored and attempt.records
+        else []
+    )
 
 
 def _compare_content(producer: _Producer, open_ranks: list[int], batch: Batch, write: Write) -> list[Overtaking]:
@@ -251,7 +260,7 @@ def _compare_content(producer: _Producer, open_ranks: list[int], batch: Batch, w
     return found
 
 
-def _overtaking(attempt: _Attempt, write: Write, offset: Offset) -> Overtaking:
+def _overtaking(attempt: _Attempt, write: Write, offset: Offset, *, has_left_gap: bool = False) -> Overtaking:
     event = BatchOvertaken(
         reason="overtaken",
         broker=write.broker,
@@ -262,4 +271,4 @@ def _overtaking(attempt: _Attempt, write: Write, offset: Offset) -> Overtaking:
         error=attempt.error.name,
         offset=offset,
     )
-    return Overtaking(event, write, content_of(attempt.records[0]), attempt.batch.producer_id >= 0)
+    return Overtaking(event, write, content_of(attempt.records[0]), has_left_gap)

@@ -6,20 +6,17 @@ A write is the range of offsets of one batch. Nothing is decoded here; `refusals
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias, TypeVar
 
-from msgspec import Struct
-
-from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
+from minikafka.broker.clients.write import Write
+from minikafka.core.base.ids import Offset, TopicPartition
 
 if TYPE_CHECKING:
     from minikafka.broker.clients.refusals import Overtaking, Refusals
-    from minikafka.broker.context import RequestContext
     from minikafka.broker.ledgers import Restoration
-    from minikafka.broker.partition import Partition
-    from minikafka.core.log.segment import AppendInfo
+    from minikafka.core.base.events import BatchOvertaken
+    from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.records.batch import Batch
 
 WRITES_MAX = 50_000
@@ -33,34 +30,6 @@ _RESUMING_MS = 100
 Trouble: TypeAlias = Literal["unacknowledged", "slow-response"]
 
 _Entry = TypeVar("_Entry", bound="Write | Overtaking")
-
-
-class Write(Struct, eq=False, gc=False):
-    """A batch that a leader has stored, or has recognized as an idempotent retry.
-
-    Attributes:
-        end: the exclusive end of its offsets.
-        epoch: the leader epoch of the stored batch. After a loss, other records have these offsets.
-        connection: the id in `cluster.connections`; 0 within this process.
-        sent_ms: when the request began to wait for the broker, as far as the cluster knows.
-        answered_ms: when the response reached the client; None until then.
-        error_code: the error in the response.
-        was_held: True if a fault has delayed the request or its response.
-    """
-
-    partition: TopicPartition
-    topic_id: TopicId
-    start: Offset
-    end: Offset
-    epoch: LeaderEpoch
-    client_id: str | None
-    broker: int
-    connection: int
-    is_idempotent: bool
-    sent_ms: int
-    answered_ms: int | None = None
-    error_code: int = 0
-    was_held: bool = False
 
 
 class SavedWrites(NamedTuple):
@@ -120,54 +89,26 @@ class WriteLedger:
 
     # --- requests ---
 
-    def on_appended(
-        self, partition: Partition, batch: Batch, info: AppendInfo, acks: int, context: RequestContext
-    ) -> Write:
-        """Note a batch that a leader has accepted. The caller copies a later error of the response into the result."""
-        broker = context.broker
-        write = Write(
-            partition.topic_partition,
-            partition.topic_id,
-            info.base_offset,
-            info.last_offset + 1,
-            batch.leader_epoch,
-            context.client_id,
-            broker.node_id,
-            context.connection_record_id,
-            batch.producer_id >= 0,
-            (context.sent_ms or context.received_ms) - broker.clock.advanced_by_ms,
-        )
+    def on_appended(self, write: Write, batch: Batch, log: PartitionLog, *, is_retry: bool) -> Sequence[BatchOvertaken]:
+        """Note a batch that a leader has accepted, and return the events of the refused ones that it overtakes."""
         self.latest.append(write)
-        if acks and context.writes is not None:
+        if write.answered_ms is None:
             self._waiting[write] = batch
-            context.writes.append(write)
-        else:
-            write.answered_ms = write.sent_ms
-        if info.duplicate:
-            write.epoch = partition.log.epochs.epoch_of(info.last_offset)
+        if is_retry:
+            write.epoch = log.epochs.epoch_of(write.end - 1)
             self.troubled.append(write)
         if self._resumed_ms:
             self._note_end_of_pause(write)
-        if self._refusals is not None:
-            self._compare_with_refusals(self._refusals, partition, batch, write, context)
-        return write
-
-    def _compare_with_refusals(
-        self, refusals: Refusals, partition: Partition, batch: Batch, write: Write, context: RequestContext
-    ) -> None:
-        overtakings = refusals.on_stored(partition.log, batch, write)
+        if self._refusals is None:
+            return ()
+        overtakings = self._refusals.on_stored(log, batch, write)
         self.overtakings.extend(overtakings)
-        context.broker.replicas.events.record(*(each.event for each in overtakings))
-        if refusals.is_over(write.sent_ms):
+        if self._refusals.is_over(write.sent_ms):
             self._refusals = None
+        return [each.event for each in overtakings]
 
-    def on_refused(self, partition: TopicPartition, batch: Batch, code: ErrorCode, context: RequestContext) -> None:
-        """Note a batch that was not appended, and that its producer may send again."""
-        if context.connection_record_id:  # a call within this process raises the error, and has nothing in flight
-            sent_ms = (context.sent_ms or context.received_ms) - context.broker.clock.advanced_by_ms
-            self._watch().on_refused(partition, batch, code, context.client_id, context.connection_record_id, sent_ms)
-
-    def _watch(self) -> Refusals:
+    def watch_refusals(self) -> Refusals:
+        """Return the part that gets the refused batches."""
         if self._refusals is None:
             from minikafka.broker.clients.refusals import Refusals  # few tests have a refusal
 
@@ -209,7 +150,7 @@ class WriteLedger:
     def _add_troubled(self, write: Write, batch: Batch) -> None:
         self.troubled.append(write)
         if write.connection and (write.error_code or write.answered_ms is None):
-            self._watch().on_unacknowledged(write, batch)
+            self.watch_refusals().on_unacknowledged(write, batch)
 
     # --- snapshots ---
 

@@ -10,7 +10,8 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode
 
 if TYPE_CHECKING:
-    from minikafka.broker.clients.writes import Trouble, Write
+    from minikafka.broker.clients.write import Write
+    from minikafka.broker.clients.writes import Trouble
 
 DuplicateReason: TypeAlias = Literal["unknown", "unacknowledged", "slow-response", "sent-again"]
 

@@ -8,7 +8,8 @@ from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
-    from minikafka.broker.clients.writes import Trouble, Write, WriteLedger
+    from minikafka.broker.clients.write import Write
+    from minikafka.broker.clients.writes import Trouble, WriteLedger
     from minikafka.core.base.ids import Offset
     from minikafka.core.log.partition_log import PartitionLog
 

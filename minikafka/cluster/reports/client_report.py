@@ -204,7 +204,9 @@ class ClientReport:
         ]
 
     def _has_skipped(self, reading: Reading) -> bool:
-        return bool(reading.first_offset) and reading.origin == "latest" and reading not in self._resumed
+        # Sarama and kafka-go look up both edges on each new connection, wherever they go on.
+        is_at_end = reading.origin == "latest" and (reading.partition, "earliest") not in reading.connection.lookups
+        return bool(reading.first_offset) and is_at_end and reading not in self._resumed
 
     def _describe_commits(self, client: Client) -> list[str]:
         commits: defaultdict[str, dict[TopicPartition, int]] = defaultdict(dict)

@@ -95,7 +95,7 @@ def describe_overtakings(brokers: Brokers) -> list[str]:
     alike: defaultdict[tuple[bool | None, str | None, bool], list[Overtaking]] = defaultdict(list)
     for topic, own in by_topic.items():
         for each, has_arrived in _find_arrivals(brokers, topic, own, LogSample(RECORDS_MAX // len(by_topic))):
-            alike[has_arrived, each.event.client_id, each.is_idempotent].append(each)
+            alike[has_arrived, each.event.client_id, each.has_left_gap].append(each)
     keys = sorted(alike, key=lambda key: key[0] is not False)
     return truncate_lines([_describe_overtaken(alike[key], has_arrived=key[0]) for key in keys], _LINES_MAX)
 
@@ -154,13 +154,15 @@ def _describe_overtaken(overtakings: Iterable[Overtaking], *, has_arrived: bool 
         False: "The refused records have not arrived since, so they are not stored",
         None: "The summary cannot tell whether the refused records have arrived since",
     }[has_arrived]
-    if first.is_idempotent:
+    if first.has_left_gap:
         cure = (
             "As in Kafka, a leader accepts any sequence number in a producer's first batch for a partition, and the "
             "client may still report success: wait for the first write to each partition before you send more"
         )
     elif has_arrived is False:
         cure = "Let the producer retry, and check the result of each write"
+    elif first.write.is_idempotent:
+        cure = "Wait for the result of each send before the next"
     else:
         cure = (
             "Wait for the result of each send before the next; in Java or librdkafka, enable.idempotence=true is enough"

@@ -183,7 +183,7 @@ def _describe_repeats(group: str, why: str, repeats: Sequence[_Repeat]) -> str:
     handovers = [each.handover for each in repeats]
     places = name_ranges((each.partition, each.records) for each in repeats)
     times = 1 + max(Counter((each.partition, each.records.start) for each in repeats).values())
-    fact = f"group {group} was sent the same records again, in {places}" + (
+    fact = f"group {group} was sent the same records again, {'at least ' * (why == 'low')}in {places}" + (
         f", up to {times} times" if times > 2 else ""
     )
     formers, successors = [each.former for each in handovers], _name_members([each.successor for each in handovers])

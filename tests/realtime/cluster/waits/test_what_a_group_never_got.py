@@ -130,5 +130,5 @@ def test_slow_handler_gets_the_same_records_again(cluster):
         beginning = beginning_of_failure(cluster.wait_consumed, "sink")
     finally:
         consumer.close(autocommit=False)
-    assert "was sent the same records again, in events-0 at offset 0" in beginning
+    assert "was sent the same records again, in events-0 (offsets 0 to 9)" in beginning
     assert "max.poll.interval.ms" in beginning

@@ -1,22 +1,54 @@
-"""Reports the Produce requests that a leader refuses, or that a fault rule changes, to the history of clients."""
+"""Reports the batches of producers to the history of clients: stored ones, refused ones, and what a fault rule changes."""
 
 from __future__ import annotations
 
 from contextlib import suppress
 
+from minikafka.broker.clients.write import Write
 from minikafka.broker.context import RequestContext
+from minikafka.broker.partition import Partition
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
+from minikafka.core.log.segment import AppendInfo
+from minikafka.core.records.batch import Batch
 from minikafka.core.records.validate import parse_single_batch
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceResponse
 
 
+def note_append(partition: Partition, batch: Batch, info: AppendInfo, acks: int, context: RequestContext) -> Write:
+    """Note a batch that a leader has accepted. If its response gets an error later, so must the result."""
+    broker = context.broker
+    sent_ms = (context.sent_ms or context.received_ms) - broker.clock.advanced_by_ms
+    write = Write(
+        partition.topic_partition,
+        partition.topic_id,
+        info.base_offset,
+        info.last_offset + 1,
+        batch.leader_epoch,
+        context.client_id,
+        broker.node_id,
+        context.connection_record_id,
+        batch.producer_id >= 0,
+        sent_ms,
+    )
+    if acks and context.writes is not None:
+        context.writes.append(write)
+    else:
+        write.answered_ms = sent_ms
+    if events := broker.clients.writes.on_appended(write, batch, partition.log, is_retry=info.duplicate):
+        broker.replicas.events.record(*events)
+    return write
+
+
 def note_refusal(topic: str | None, data: ProducePartition, code: ErrorCode, context: RequestContext) -> None:
     """Note a batch that was not appended, if its producer may send it again."""
-    if topic is not None and code in RETRIABLE:
+    # A call within this process raises the error, and has nothing in flight.
+    if topic is not None and code in RETRIABLE and (connection := context.connection_record_id):
+        sent_ms = (context.sent_ms or context.received_ms) - context.broker.clock.advanced_by_ms
         with suppress(KafkaError):
             batch = parse_single_batch(data.records, context.api_version)
-            context.broker.clients.writes.on_refused(TopicPartition(topic, data.index), batch, code, context)
+            refusals = context.broker.clients.writes.watch_refusals()
+            refusals.on_refused(TopicPartition(topic, data.index), batch, code, context.client_id, connection, sent_ms)
 
 
 def note_faulty_produce(

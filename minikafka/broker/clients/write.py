@@ -1,0 +1,35 @@
+"""What the history of clients keeps of one stored batch. Times are steady."""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
+
+
+class Write(Struct, eq=False, gc=False):
+    """A batch that a leader has stored, or has recognized as an idempotent retry.
+
+    Attributes:
+        end: the exclusive end of its offsets.
+        epoch: the leader epoch of the stored batch. After a loss, other records have these offsets.
+        connection: the id in `cluster.connections`; 0 within this process.
+        sent_ms: when the request began to wait for the broker, as far as the cluster knows.
+        answered_ms: when the response reached the client; None until then.
+        error_code: the error in the response.
+        was_held: True if a fault has delayed the request or its response.
+    """
+
+    partition: TopicPartition
+    topic_id: TopicId
+    start: Offset
+    end: Offset
+    epoch: LeaderEpoch
+    client_id: str | None
+    broker: int
+    connection: int
+    is_idempotent: bool
+    sent_ms: int
+    answered_ms: int | None = None
+    error_code: int = 0
+    was_held: bool = False
