@@ -136,7 +136,7 @@ def test_console_navigation_dialogs_and_buttons_work_with_the_keyboard(page: Any
     assert page.evaluate("document.activeElement.id") == "cut"
     assert page.evaluate("getComputedStyle(document.activeElement).outlineStyle") == "solid"
     page.keyboard.press("Enter")
-    assert page.is_visible("#cut-dialog")
+    page.wait_for_selector("#cut-dialog")
     page.keyboard.press("Escape")
     assert not page.is_visible("#cut-dialog")
     assert page.evaluate("document.activeElement.id") == "cut"

@@ -346,8 +346,9 @@ def test_outage_without_a_controller_shows_leaderless_partitions_and_missing_coo
     with Cluster(3) as cluster, HttpServer(cluster) as server:
         with Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": "till"}) as producer:
             producer.init_transactions()
-        cluster.crash(1)
-        cluster.crash(2)
+        coordinator = cluster.coordinator(transactional_id="till")
+        cluster.crash(coordinator % 3 + 1)
+        cluster.crash(coordinator)
         page.goto(f"{server.url}/#transactions")
         page.wait_for_selector("#transactions-about >> text=may be missing")
         page.wait_for_selector('#counts div:has-text("Leaderless") [data-tone="bad"]')
