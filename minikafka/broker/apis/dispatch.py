@@ -366,18 +366,13 @@ class Dispatcher:
         """Answer a request from a socket as the fault rules decide."""
         request = faulty.request
         faults = faulty.injection.faults
-        journal = self._traffic.journal
-        broker = self._broker.node_id
 
         def on_handler_done(done: Deferred[Any]) -> None:
             try:
                 response = done.result()
             except (KafkaError, CloseConnection, asyncio.CancelledError) as error:
                 logger.debug("closing a connection: %s", error)
-                journal.add_socket_request(
-                    broker, header, frame, request, None, None, faults, slot.connection.record_id
-                )
-                journal.add_connection_close(broker, header, str(error))
+                self._record_close(header, frame, request, str(error), slot, faults)
                 slot.close_instead_of_responding(str(error))
                 return
             self._write_response(header, request, response, slot, frame, faults)
@@ -479,12 +474,7 @@ class Dispatcher:
         except (KafkaError, CloseConnection) as error:
             logger.debug("closing a connection: %s", error)
             if client_frame is not None:
-                journal = self._traffic.journal
-                broker = self._broker.node_id
-                journal.add_socket_request(
-                    broker, header, client_frame, request, None, None, (), slot.connection.record_id
-                )
-                journal.add_connection_close(broker, header, str(error) or "the broker stops")
+                self._record_close(header, client_frame, request, str(error) or "the broker stops", slot)
             slot.close(str(error))
             return
         except Exception as error:
@@ -492,6 +482,22 @@ class Dispatcher:
             slot.close_instead_of_responding(_NO_RESPONSE)
             return
         self._send_response(header, request, value, slot, client_frame)
+
+    def _record_close(
+        self,
+        header: RequestHeader,
+        frame: memoryview,
+        request: Any,
+        reason: str,
+        slot: ResponseSlot,
+        faults: Sequence[ActiveFault] = (),
+    ) -> None:
+        """Record a client's request that ends its connection instead of getting a response."""
+        journal, broker, connection = self._traffic.journal, self._broker.node_id, slot.connection.record_id
+        journal.add_socket_request(broker, header, frame, request, None, None, faults, connection)
+        journal.add_connection_close(broker, header, reason)
+        if connection and header.api_key == ApiKey.PRODUCE:  # its records may be stored all the same
+            self._clients.on_exchange(connection, request, journal.exchanges, header)
 
     def _result_or_error_response(
         self, registration: Registration, request: Any, version: int, done: Deferred[Any]

@@ -151,7 +151,7 @@ class ClientHistory:
     def on_exchange(
         self, record_id: int, request: Any, journal: Sequence[tuple[Any, ...]], header: RequestHeader
     ) -> None:
-        """Note a request that has got its response.
+        """Note a request that has got its response, or a Produce that has ended its connection.
 
         Args:
             journal: the latest requests. A report decodes the errors of this one from its entry.

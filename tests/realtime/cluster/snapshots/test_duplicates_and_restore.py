@@ -19,6 +19,7 @@ def test_reasons_follow_a_restore(restarts):
             assert producer.flush(60) == 0
 
         write_twice("tea")
+        assert kafka.summary().count("sent 1 Produce request") == 2
         snapshot = kafka.snapshot()
         write_twice("pie")
         if restarts:
