@@ -9,6 +9,9 @@ waits, they can do a little more:
 - They report `assigned`, `revoked`, and `from TOPIC PARTITION OFFSET` before each `got`.
 - They exit without leaving their group if their input ends.
 
+For the judge of duplicates, kafkajs, Sarama and kafka-go also obey `commit PARTITION OFFSET`, and the first two `pause`
+and `resume`. With `poll_ms`, kafkajs sends no heartbeats while it is busy.
+
 None of these libraries reveals the position at which it starts, so each program watches its own Fetch requests.
 """
 

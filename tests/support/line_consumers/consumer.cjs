@@ -70,7 +70,7 @@ consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
 async function eachBatch({ batch, resolveOffset, heartbeat, isStale }) {
   const { topic, partition } = batch;
   for (const { offset, value } of batch.messages) {
-    while (count === 0 && !isClosing) await Promise.all([sleep(20), heartbeat()]);
+    while (count === 0 && !isClosing) await Promise.all([sleep(20), settings.poll_ms || heartbeat()]);
     if (isClosing || isStale()) return;
     if (count > 0) count--;
     console.log(`from ${topic} ${partition} ${offset}\ngot ${value}`);
@@ -94,6 +94,10 @@ function obey(line) {
   if (order === "begin") return begin();
   if (order === "take") count = Number(first);
   if (order === "seek") consumer.seek({ topic: topics[0], partition: Number(first), offset: second });
+  if (order === "commit") {
+    consumer.commitOffsets([{ topic: topics[0], partition: Number(first), offset: second }]).catch(() => {});
+  }
+  if (order === "pause" || order === "resume") consumer[order]([{ topic: topics[0] }]);
   if (order === "close") {
     isClosing = true;
     consumer.disconnect().finally(() => process.exit());

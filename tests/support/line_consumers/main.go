@@ -38,6 +38,15 @@ type seeker interface {
 	seek(partition int32, offset int64)
 }
 
+type committer interface {
+	commit(partition int32, offset int64)
+}
+
+type pauser interface {
+	PauseAll()
+	ResumeAll()
+}
+
 var settings = map[string]string{}
 
 func number(word string) int {
@@ -112,6 +121,12 @@ func obey(consumer client, orders chan []string) {
 				partition, offset := int32(number(words[1])), int64(number(words[2]))
 				consumer.(seeker).seek(partition, offset)
 				place.move(partition, offset)
+			case "commit":
+				consumer.(committer).commit(int32(number(words[1])), int64(number(words[2])))
+			case "pause":
+				consumer.(pauser).PauseAll()
+			case "resume":
+				consumer.(pauser).ResumeAll()
 			case "close":
 				return
 			}

@@ -88,4 +88,8 @@ func (c kafkaGoMember) poll() *record {
 	}}
 }
 
+func (c kafkaGoMember) commit(partition int32, offset int64) {
+	c.CommitMessages(context.Background(), kafka.Message{Topic: topics()[0], Partition: int(partition), Offset: offset - 1})
+}
+
 func (c kafkaGoMember) close() { c.Close() }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -11,7 +12,20 @@ import (
 
 type saramaClient struct {
 	inbox
-	leave func()
+	pauser
+	leave   func()
+	session atomic.Value
+}
+
+func (c *saramaClient) commit(partition int32, offset int64) {
+	session := c.session.Load().(sarama.ConsumerGroupSession)
+	setOffset(session, partition, offset)
+	session.Commit()
+}
+
+func setOffset(session sarama.ConsumerGroupSession, partition int32, offset int64) {
+	session.MarkOffset(topics()[0], partition, offset, "")  // moves only forwards
+	session.ResetOffset(topics()[0], partition, offset, "") // moves only backwards
 }
 
 func (c *saramaClient) close() { c.leave() }
@@ -50,6 +64,7 @@ func openSarama() client {
 		return c
 	}
 	group := must(sarama.NewConsumerGroup(servers(), settings["group"], config))
+	c.pauser = group
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
@@ -80,11 +95,11 @@ func (c *saramaClient) readAlone(consumer sarama.Consumer, partition int32, init
 }
 
 func (c *saramaClient) Setup(session sarama.ConsumerGroupSession) error {
+	c.session.Store(session)
 	topic := topics()[0]
 	if slices.Contains(session.Claims()[topic], 0) {
 		if offset := takeSkip(); offset >= 0 {
-			session.MarkOffset(topic, 0, offset, "")  // moves only forwards
-			session.ResetOffset(topic, 0, offset, "") // moves only backwards
+			setOffset(session, 0, offset)
 		}
 	}
 	place.assign(session.Claims()[topic])
@@ -105,7 +120,9 @@ func (c *saramaClient) ConsumeClaim(session sarama.ConsumerGroupSession, claim s
 		case <-session.Context().Done():
 			return nil
 		}
-		session.MarkMessage(message, "")
+		if settings["commit"] != "never" {
+			session.MarkMessage(message, "")
+		}
 		if settings["commit"] == "each" {
 			session.Commit()
 		}
