@@ -10,7 +10,7 @@ are those that a broker cannot see:
 - a commit that is one too low at a single handover, for the same reason;
 - records that a client swaps by itself, without a refused batch.
 
-Equal records on purpose, and repeats after a seek or a tool's reset, are no incidents. The summary may name the reset.
+Equal records on purpose and repeats after a seek are no incidents.
 """
 
 from __future__ import annotations
@@ -177,8 +177,8 @@ class Verdict:
             handovers = [handover for handover in truth.handovers if handover.cause == cause]
             claims = self._confirm(cause, group.name, partial(details.check_handovers, handovers=handovers))
             for handover in (handover for handover in handovers if handover.twice):
-                if cause in (None, "reset") or (cause == "one too low" and len(handovers) < 2):
-                    self.counts["redeliveries that are on purpose, or that a broker cannot see"] += 1
+                if cause is None or (cause == "one too low" and len(handovers) < 2):
+                    self.counts["redeliveries that a broker cannot see"] += 1
                 else:
                     is_named = any(details.names_handover(claim, handover) for claim in claims)
                     self._count("redeliveries", cause, group.name, is_named=is_named)
