@@ -282,7 +282,8 @@ class Node:
 
     def fail_pending_calls(self) -> None:
         """Fail all pending calls to this broker with ChannelClosed."""
-        self.broker.clients.writes.on_connection_ended(self.node_id)
+        if self._broker is not None:
+            self._broker.clients.writes.on_connection_ended(self.node_id)
         for waiter in tuple(self._callers):
             if not waiter.done():
                 waiter.set_exception(ChannelClosed(f"broker {self.node_id} has stopped"))
