@@ -130,6 +130,8 @@ def main() -> None:
     options = parser.parse_args()
     if not (options.before / "minikafka" / "__main__.py").exists():
         parser.error(f"{options.before} has no minikafka/__main__.py; name the root of a source tree")
+    if options.groups <= 2 * SAMPLE:
+        parser.error(f"--groups must be above {2 * SAMPLE}, so that early and late consumers differ")
     trees = [("before", options.before.resolve()), ("now", ROOT)]
     samples: dict[str, list[dict[str, float]]] = {"before": [], "now": []}
     for pair in range(options.pairs):

@@ -24,9 +24,13 @@ def blame_the_poll_interval(report, *arguments, find_reason=RepeatReport._find_r
     return find_reason(report, *arguments) or "slow"
 
 
+def keep_order(candidates, records):
+    return candidates
+
+
 PLANTED_BUGS = {
     "a late response counts as a good one": ("wrong reason", WriteLedger, "trouble_of", ignore_held_responses),
-    "the lowest partition has the first record": ("wrongly listed", finder, "_in_order_of_writes", list),
+    "the lowest partition has the first record": ("wrongly listed", finder, "_in_order_of_writes", keep_order),
     "every repeat is a slow member": ("false cause (slow)", RepeatReport, "_find_reason", blame_the_poll_interval),
     "no batch is overtaken": ("lacks the cause 'overtaken'", refusals.Refusals, "on_stored", lambda *_: []),
 }

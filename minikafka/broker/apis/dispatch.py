@@ -43,6 +43,8 @@ MANAGEMENT_CLIENT = "minikafka-management"
 """Client id of the cluster's own methods, whose requests skip fault rules and the journal."""
 
 _NO_RESPONSE = "the broker failed to build its response"
+_PRODUCE = ApiKey.PRODUCE
+"""Each request is compared with it, and the lookup in an enum takes a tenth of a microsecond."""
 _HAND_WRITTEN = frozenset((ApiKey.PRODUCE, ApiKey.FETCH))
 _INTERNAL = frozenset(key for key in ApiKey if key.internal)
 _EVERY_VERSION = {key: range(row.min, row.max + 1) for key, row in SERVED.items()}
@@ -105,12 +107,12 @@ class Dispatcher:
             slot.close_for_client_error(f"it sent an invalid request: {error}", frame)
             return
         context = RequestContext(
-            broker=self._broker,
-            api_version=version,
-            client_id=header.client_id,
-            connection_id=connection.number,
-            received_ms=self._broker.clock.monotonic_ms(),
-            from_broker=from_broker,
+            self._broker,
+            version,
+            header.client_id,
+            connection.number,
+            self._broker.clock.monotonic_ms(),
+            from_broker,
             client_host=connection.peer_host,
             listener=listener,
             client_port=connection.peer_port,
@@ -118,7 +120,7 @@ class Dispatcher:
             authorizer=None if from_broker else self.authorizer,
             connection_record_id=connection.record_id,
         )
-        if key == ApiKey.PRODUCE and connection.record_id:
+        if key == _PRODUCE and connection.record_id:
             context.writes = slot.receipts = []
             transit = connection.transit
             context.sent_ms = slot.linked_ms if transit is None else context.received_ms - transit.waited_ms()
@@ -149,7 +151,7 @@ class Dispatcher:
             if faulty is not None:
                 self._run_with_faults(faulty, header, client_frame, slot)
                 return
-        if key == ApiKey.PRODUCE and connection.has_buffered_bytes and self._may_begin_round(request, context):
+        if key == _PRODUCE and connection.has_buffered_bytes and self._may_begin_round(request, context):
             self._share_round(header, request, context, slot, frame)
             return
         result = self._run_handler(registration, request, context)
@@ -265,7 +267,7 @@ class Dispatcher:
         registration = REGISTERED[api_key]
         is_client = not from_broker and client_id != MANAGEMENT_CLIENT
         handle = self._call_for_in_process_client if is_client else self._handle_request_object
-        if api_key != ApiKey.PRODUCE:
+        if api_key != _PRODUCE:
             return handle(registration, request, context)
         writes = context.writes = []
 

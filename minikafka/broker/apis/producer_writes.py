@@ -35,7 +35,7 @@ def note_append(partition: Partition, batch: Batch, info: AppendInfo, acks: int,
         context.writes.append(write)
     else:
         write.answered_ms = sent_ms
-    if events := broker.clients.writes.on_appended(write, batch, partition.log, is_retry=info.duplicate):
+    if events := broker.replicas.clients.writes.on_appended(write, batch, partition.log, is_retry=info.duplicate):
         broker.replicas.events.record(*events)
     return write
 

@@ -238,6 +238,7 @@ class ClientConnection:
     last_exchanges: dict[int, tuple[Any, ...]] = field(default_factory=dict)
     produce_count: int = 0
     written_topics: dict[Any, None] = field(default_factory=dict)
+    last_written: Any = None
     described_topics: dict[str, None] = field(default_factory=dict)
     transactional_id: str | None = None
     memberships: dict[MemberKey, Membership] = field(default_factory=dict)
@@ -308,7 +309,7 @@ class ClientConnection:
 
     def forget_activity(self) -> None:
         """Forget what reports show, because a restore has undone it."""
-        self.produce_count = 0
+        self.produce_count, self.last_written = 0, None
         for table in (self.last_exchanges, self.written_topics, self.described_topics, self.refused_offsets):
             table.clear()
         self.memberships = {key: each for key, each in self.memberships.items() if each.leave_reason is None}

@@ -38,6 +38,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.codec import RequestHeader
 
 _CLIENTS_MAX = 1_000
+_PRODUCE, _METADATA = ApiKey.PRODUCE, ApiKey.METADATA
+"""Each request is compared with them, and the lookup in an enum is slow."""
 
 
 class ClientHistory:
@@ -156,17 +158,22 @@ class ClientHistory:
         Args:
             journal: the latest requests. A report decodes the errors of this one from its entry.
         """
-        connection = self.connection(record_id, header.client_id) if record_id else self._caller(header.client_id)
-        if connection is None or not journal or journal[-1][1] is not header:  # `check` keeps no requests
+        connection = self.connections.get(record_id)
+        if connection is None or not connection.is_named:
+            connection = self.connection(record_id, header.client_id) if record_id else self._caller(header.client_id)
+        if connection is None or not journal or (entry := journal[-1])[1] is not header:  # `check` keeps no requests
             return
         key = header.api_key
-        connection.last_exchanges[key] = journal[-1]
-        if key == ApiKey.PRODUCE:
+        connection.last_exchanges[key] = entry
+        if key == _PRODUCE:
             connection.produce_count += 1
             for topic in request.topics:
-                if (label := topic.name or topic.topic_id) not in connection.written_topics:
-                    put_newest(connection.written_topics, label, None)
-        elif key == ApiKey.METADATA and len(connection.described_topics) < NAMES_MAX:
+                label = topic.name or topic.topic_id
+                if label is not connection.last_written:  # the hash of a topic id is slow
+                    connection.last_written = label
+                    if label not in connection.written_topics:
+                        put_newest(connection.written_topics, label, None)
+        elif key == _METADATA and len(connection.described_topics) < NAMES_MAX:
             connection.described_topics.update({topic.name: None for topic in request.topics or () if topic.name})
 
     def _caller(self, client_id: str | None) -> ClientConnection:

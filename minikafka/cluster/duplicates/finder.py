@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterator, Sequence
-from operator import attrgetter, itemgetter
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
+from operator import attrgetter
 from typing import TypeAlias
 
 from minikafka.cluster.duplicates.duplicate import (
@@ -18,7 +18,8 @@ from minikafka.cluster.duplicates.write_index import StoredWrite, WriteIndex
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.records.batch import crc32c
 
-_Candidate: TypeAlias = tuple[Record, Hashable, StoredWrite | None]
+_Candidates: TypeAlias = dict[int, StoredWrite | None]
+"""The indexes of the records that may have an equal one, with their writes."""
 _HISTORY = 1 << 63
 """The writes in the history come after all records that have only a timestamp."""
 
@@ -45,55 +46,64 @@ def pair_duplicates(
     records: Sequence[Record], by: Callable[[Record], Hashable] | None, writes: WriteIndex | None
 ) -> Iterator[tuple[Duplicate, StoredWrite | None, StoredWrite | None]]:
     """Yield the duplicates in the order of their writes, each with the write that gives its reason, and its own."""
+    marks = _marks(records, by)
     firsts: dict[Hashable, Record] = {}
     lasts: dict[Hashable, StoredWrite | None] = {}
-    pair: tuple[StoredWrite | None, StoredWrite | None] = None, None
-    blamed, reason, cause = _explain(*pair)
-    for record, identity, own in _in_order_of_writes(_candidates(records, by, writes)):
+    explained_earlier = explained_own = client_id = None
+    blamed, reason, cause = _explain(None, None)
+    candidates = _candidates(records, marks, writes)
+    for index in _in_order_of_writes(candidates, records):
+        record, identity, own = records[index], marks[index], candidates[index]
         first = firsts.setdefault(identity, record)
+        if first is not record and by is None and (first.value != record.value or first.key != record.key):
+            identity = record.key, record.value  # only the checksums are equal
+            first = firsts.setdefault(identity, record)
         if first is not record:
             earlier = lasts[identity]
-            if earlier is not pair[0] or own is not pair[1]:
-                pair = earlier, own
+            if earlier is not explained_earlier or own is not explained_own:
+                explained_earlier, explained_own, client_id = earlier, own, own and own.write.client_id
                 blamed, reason, cause = _explain(earlier, own)
-            yield Duplicate(record, first, own and own.write.client_id, reason, cause), blamed, own
+            yield Duplicate(record, first, client_id, reason, cause), blamed, own
         lasts[identity] = own
 
 
-def _candidates(
-    records: Sequence[Record], by: Callable[[Record], Hashable] | None, writes: WriteIndex | None
-) -> list[_Candidate]:
-    """Return the records that may have an equal one. A checksum is much quicker than the hash of a large value."""
-    marks: list[Hashable]
-    marks = [hash(each.key) ^ crc32c(each.value or b"") for each in records] if by is None else list(map(by, records))
+def _marks(records: Sequence[Record], by: Callable[[Record], Hashable] | None) -> Sequence[Hashable]:
+    """Return what equal records share. A checksum is much quicker than the hash of a large value."""
+    return [hash(each.key) ^ crc32c(each.value or b"") for each in records] if by is None else list(map(by, records))
+
+
+def _candidates(records: Sequence[Record], marks: Sequence[Hashable], writes: WriteIndex | None) -> _Candidates:
     try:
         counts = Counter(marks)
     except TypeError as error:
         raise TypeError(f"by must return a hashable value, such as bytes or a tuple, but gave an {error}") from None
     if len(counts) == len(marks):
-        return []
-    found: list[_Candidate] = []
-    partition, end, own = -1, 0, None
-    for record, mark in zip(records, marks, strict=True):
-        if counts[mark] > 1:
-            if writes is not None and (record.offset >= end or record.partition != partition):
+        return {}
+    found: _Candidates = dict.fromkeys(index for index, mark in enumerate(marks) if counts[mark] > 1)
+    if writes is not None:
+        partition, end, own = -1, 0, None
+        for index in found:
+            record = records[index]
+            if record.offset >= end or record.partition != partition:
                 partition, own = record.partition, writes.find(record.partition, record.offset)
                 end = 0 if own is None else own.write.end
-            found.append((record, (record.key, record.value) if by is None else mark, own))
+            found[index] = own
     return found
 
 
-def _in_order_of_writes(candidates: list[_Candidate]) -> list[_Candidate]:
-    if not candidates or candidates[0][0].partition == candidates[-1][0].partition:
+def _in_order_of_writes(candidates: _Candidates, records: Sequence[Record]) -> Iterable[int]:
+    if not candidates or records[0].partition == records[-1].partition:
         return candidates
-    ranks, partition, rank = [], -1, 0
-    for record, _, own in candidates:
-        own_rank = record.timestamp_ms if own is None or own.rank < 0 else _HISTORY + own.rank
-        # Within a partition, the offsets decide.
-        if own_rank > rank or record.partition != partition:
-            rank, partition = own_rank, record.partition
-        ranks.append(rank)
-    return list(itemgetter(*sorted(range(len(ranks)), key=ranks.__getitem__))(candidates))
+    ranks, partition, rank, previous = [0] * len(records), -1, 0, None
+    for index, own in candidates.items():
+        if own is not previous or own is None or own.rank < 0:
+            record, previous = records[index], own
+            own_rank = record.timestamp_ms if own is None or own.rank < 0 else _HISTORY + own.rank
+            # Within a partition, the offsets decide.
+            if own_rank > rank or record.partition != partition:
+                rank, partition = own_rank, record.partition
+        ranks[index] = rank
+    return sorted(candidates, key=ranks.__getitem__)
 
 
 def _explain(earlier: StoredWrite | None, own: StoredWrite | None) -> tuple[StoredWrite | None, DuplicateReason, str]:
