@@ -7,9 +7,9 @@ PIP := $(PY) -m pip install --quiet --disable-pip-version-check
 CHROMIUM := $(or $(MINIKAFKA_CHROMIUM),/usr/bin/chromium)
 T ?=
 ARGS ?=
-# The first of these that runs and is 3.11 or newer; a name that exists need not work.
-PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 python; do \
-	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
+# The first of these that runs and is 3.15 or newer; a name that exists need not work.
+PYTHON ?= $(shell for p in python3 python3.15 python; do \
+	$$p -c 'import sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null && { echo $$p; break; }; done)
 
 .PHONY: all up quick check test long lint types types-win32 types-darwin imports docs-current house-tests quick-tests
 .PHONY: release-check previous-release nightly line-coverage conformance histories kafka bench judge clients incidents coverage installed browser walk chromium pictures image schemathesis windows versions fix goldens docs setup clean
@@ -148,9 +148,9 @@ docs: $(VENV)/.installed-dev
 setup: $(VENV)/.installed-dev
 
 $(VENV)/.created:
-	@test -n "$(PYTHON)" || { echo "No Python >= 3.11 found; name one with PYTHON=/path/to/python3" >&2; exit 1; }
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
-		{ echo "$(PYTHON) is older than Python 3.11; name another with PYTHON=/path/to/python3" >&2; exit 1; }
+	@test -n "$(PYTHON)" || { echo "No Python >= 3.15 found; name one with PYTHON=/path/to/python3" >&2; exit 1; }
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 15))' || \
+		{ echo "$(PYTHON) is older than Python 3.15; name another with PYTHON=/path/to/python3" >&2; exit 1; }
 	@$(PYTHON) -c 'import ensurepip' 2>/dev/null || \
 		{ echo "$(PYTHON) has no ensurepip (on Debian: apt-get install python3-venv)" >&2; exit 1; }
 	@echo "Making $(VENV) with $$($(PYTHON) --version)" >&2
@@ -193,7 +193,7 @@ $(VENV)/.installed-judge: $(VENV)/.installed-test
 	@touch $@
 
 $(VENV)/.installed-uv: $(VENV)/.created
-	@$(PIP) 'uv>=0.9,<1'
+	@$(PIP) 'uv>=0.14,<1'
 	@touch $@
 
 $(VENV)/.installed-schemathesis: $(VENV)/.installed-test

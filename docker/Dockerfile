@@ -2,13 +2,13 @@
 # The broker that the variables of Kafka's own images describe; without them, a cluster of three.
 # `make image` builds and tests it.
 
-FROM python:3.13-slim AS build
+FROM python:3.15-slim AS build
 WORKDIR /src
 COPY pyproject.toml README.md LICENSE ./
 COPY minikafka minikafka
 RUN pip wheel --no-cache-dir --wheel-dir /wheels '.[security,schemas]'
 
-FROM python:3.13-slim
+FROM python:3.15-slim
 ENV PYTHONUNBUFFERED=1
 # Listeners stay on all interfaces, and a volume gets the logs, also if arguments replace the command.
 ENV MINIKAFKA_IN_CONTAINER=1

@@ -32,7 +32,7 @@ ON_PURPOSE = {
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     """Read the summary after a test has passed, while its cluster still runs."""
     yield
     if item.path.is_relative_to(ROOT) and item.path.parent != ROOT / "examples" / "recipes":

@@ -200,7 +200,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_teardown(item: pytest.Item) -> Generator[None]:
     """Fail such a test at its end. The code under test could swallow an earlier exception."""
     yield
     for action in item.stash[_REAL_ACTIONS]:

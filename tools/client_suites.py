@@ -222,7 +222,7 @@ class Librdkafka(Suite):
         """Return the outcome from the report. A runner that dies writes none."""
         try:
             report = json.loads(self.report.read_text(errors="replace"))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return "failed"
         state = str(report["tests"].get(test, {}).get("state", "failed")).lower()
         return state if state in ("passed", "skipped") else "failed"

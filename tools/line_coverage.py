@@ -3,7 +3,6 @@
     python -m tools.line_coverage COMMAND [ARGUMENT ...]
 
 Every process of this virtual environment counts while the command runs, unless it is killed.
-Needs Python 3.12 or later.
 """
 
 from __future__ import annotations
@@ -54,8 +53,6 @@ def main(command: Sequence[str]) -> int:
     """Measure a command, and return its exit code."""
     if not command:
         sys.exit("name a command, for example: python -m tools.line_coverage .ci/run")
-    if not hasattr(sys, "monitoring"):
-        sys.exit("line coverage needs Python 3.12 or later: make clean, then pass PYTHON=python3.13")
     LINES.parent.mkdir(exist_ok=True)
     LINES.write_bytes(b"")
     # Python runs this file at every start, whatever environment a test gives to a process.

@@ -1,4 +1,4 @@
-"""Measures which lines of the broker the trials never execute. Needs Python 3.12 or later.
+"""Measures which lines of the broker the trials never execute.
 
 python -m tools.trial_coverage --seeds 0:42 --seconds 20     these seeds of every profile
 python -m tools.trial_coverage --data lines.json --missing   the lines that no recorded trial ran
@@ -145,8 +145,6 @@ def main() -> int:
     options = parser.parse_args()
     if not re.fullmatch(r"\d+:\d+", options.seeds):
         parser.error("--seeds must look like FIRST:END, for example 0:42")
-    if not hasattr(sys, "monitoring"):
-        parser.error("this Python has no sys.monitoring: use Python 3.12 or later")
     seeds = range(*map(int, options.seeds.split(":")))
     executed, failed = record(options.profile or list(PROFILES), seeds, options.seconds)
     if options.data is not None:

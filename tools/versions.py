@@ -1,4 +1,4 @@
-"""`make versions`: runs pytest with each supported Python, and with the lowest dependencies.
+"""`make versions`: runs pytest with the lowest dependencies, and with the newest ones.
 
     python -m tools.versions [NAME ...] [-- ARGUMENTS OF PYTEST]
 
@@ -20,18 +20,12 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[1]
 HOME = ROOT / "build" / "versions"
 UV = (sys.executable, "-m", "uv", "--quiet")
-INCREMENTAL_COLLECTOR = "3.14.4"
-"""The last Python with the incremental garbage collector, which later releases of 3.14 have withdrawn."""
-WITH_LOWEST = ("googleapis-common-protos>=1.66",)
-"""Indirect dependencies whose newest releases do not work with the lowest protobuf."""
 
 
 def combinations(project: Mapping[str, Any]) -> dict[str, tuple[str, str]]:
     """Return the Python and uv's `--resolution` of each combination, by its name."""
     pythons = re.findall(r"Python :: (3\.\d+)", "\n".join(project["classifiers"]))
-    *older, newest = sorted(pythons, key=lambda each: int(each[2:]))
-    latest = {version: (version, "highest") for version in (*older, INCREMENTAL_COLLECTOR)}
-    return {"lowest": (older[0], "lowest-direct"), **latest, "newest": (newest, "highest")}
+    return {"lowest": (pythons[0], "lowest-direct"), "newest": (pythons[-1], "highest")}
 
 
 def find_python(version: str) -> str:
@@ -52,8 +46,6 @@ def run(name: str, version: str, resolution: str, arguments: Sequence[str]) -> s
     venv = HOME / name
     python = str(venv / "bin" / "python")
     install = [*UV, "pip", "install", "--python", python, "--resolution", resolution]
-    if resolution == "lowest-direct":
-        install += WITH_LOWEST
     try:
         subprocess.run([*UV, "venv", "--clear", "--python", find_python(version), venv], check=True)
         subprocess.run([*install, "--editable", ".[test]"], cwd=ROOT, check=True)

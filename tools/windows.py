@@ -17,7 +17,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 HOME = ROOT / "build" / "windows"
 BASE, VENV = HOME / "python", HOME / "venv"
-PYTHON = "3.12"
+PYTHON = "3.15"
 PROGRAMS = {"wine": "wine and wine64", "ld": "binutils", "micromamba": ""}
 """The programs that a run needs, with their packages in Debian."""
 

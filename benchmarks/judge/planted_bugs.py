@@ -103,7 +103,7 @@ BUGS = {
         "judging/run_findings.py", " or baseline.counts.keys() - self._run.inputs.keys()", ""
     ),
     "lower totals count as repeats": PlantedBug(
-        "observation/result_fields.py", "all(map(float.__ge__, candidate, numbers))", "True"
+        "observation/result_fields.py", "all(map(float.__ge__, candidate, numbers, strict=False))", "True"
     ),
 }
 

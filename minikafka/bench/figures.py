@@ -45,7 +45,7 @@ def parse_expect_comparisons(expected: float | str) -> list[tuple[str, float]]:
     try:
         matches = [form.fullmatch(part) for part in re.split(r",(?=\s*[<>=])", str(expected))]
         return [(match[1] or "<=", float(match[2])) for match in matches]  # type: ignore[index]
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise ValueError(f'a bound must look like 0 or ">= 3", not {expected!r}') from None
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.own_tasks import create_own_task
@@ -13,7 +13,6 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.steps import Steps
 from minikafka.unpatched import asyncio
 
-T = TypeVar("T")
 _DONE = object()
 
 
@@ -33,7 +32,7 @@ class BackgroundWork:
         self._periodic: dict[str, Timer] = {}
         self._first_calls: dict[str, tuple[float, Callable[[], None]]] = {}
 
-    def spawn(self, coroutine: Coroutine[Any, Any, T]) -> Deferred[T]:
+    def spawn[T](self, coroutine: Coroutine[Any, Any, T]) -> Deferred[T]:
         """Run `coroutine` as a task; the returned value is set when the task ends."""
         answer: Deferred[T] = Deferred()
 
@@ -122,7 +121,7 @@ class BackgroundWork:
             for task in tasks:
                 try:
                     await task
-                except (asyncio.CancelledError, ChannelClosed, KafkaError):
+                except asyncio.CancelledError, ChannelClosed, KafkaError:
                     continue
 
 

@@ -7,11 +7,9 @@ other change.
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 from minikafka.core.base.ids import TopicPartition
-
-Saved = TypeVar("Saved")
 
 
 class Restoration(NamedTuple):
@@ -30,7 +28,7 @@ class Restoration(NamedTuple):
     left_open: Collection[str] = ()
 
 
-class Ledger(Protocol[Saved]):
+class Ledger[Saved](Protocol):
     """A ledger, whose saved states never change."""
 
     def save(self) -> Saved:

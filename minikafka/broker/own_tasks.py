@@ -9,11 +9,9 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, Coroutine
 from contextlib import suppress
 from contextvars import Context, ContextVar
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.unpatched import asyncio
-
-T = TypeVar("T")
 
 has_no_application: ContextVar[bool] = ContextVar("has_no_application", default=False)
 """True in a program of this package, such as `minikafka up`, whose brokers need no protection."""
@@ -50,7 +48,7 @@ class _HiddenTasks:
             del _HIDDEN[self._loop]
             _advance(self._end_of_loop)
 
-    async def _cancel_when_closed(self) -> AsyncGenerator[None, None]:
+    async def _cancel_when_closed(self) -> AsyncGenerator[None]:
         try:
             yield
         except GeneratorExit:  # the application has not closed its cluster
@@ -60,7 +58,7 @@ class _HiddenTasks:
             await asyncio.gather(*self.tasks, return_exceptions=True)
 
 
-def _advance(generator: AsyncGenerator[None, None]) -> None:
+def _advance(generator: AsyncGenerator[None]) -> None:
     with suppress(StopIteration, StopAsyncIteration):
         generator.asend(None).send(None)
 
@@ -68,7 +66,7 @@ def _advance(generator: AsyncGenerator[None, None]) -> None:
 _HIDDEN: dict[asyncio.AbstractEventLoop, _HiddenTasks] = {}
 
 
-def create_own_task(
+def create_own_task[T](
     loop: asyncio.AbstractEventLoop, coroutine: Coroutine[Any, Any, T], context: Context | None = None
 ) -> asyncio.Task[T]:
     """Return a new task of the brokers. Its owner must end it."""

@@ -6,7 +6,6 @@ Counterpart: kafka.server.DelayedProduce.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Generic, TypeVar
 
 from msgspec import Struct
 
@@ -18,8 +17,6 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import Offset
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.wire.produce import ProducePartitionResult
-
-T = TypeVar("T")
 
 
 class PendingAck(Struct):
@@ -58,7 +55,7 @@ class PendingAck(Struct):
             result.error_code = code
 
 
-class _DelayedProduce(DelayedOperation, Generic[T]):
+class _DelayedProduce[T](DelayedOperation):
     """Waits in the purgatory until the outcome of each ack is known."""
 
     __slots__ = ("_acks", "_value", "answer")
@@ -81,7 +78,7 @@ class _DelayedProduce(DelayedOperation, Generic[T]):
         self.answer.set_result(self._value)
 
 
-def await_acks(acks: Iterable[PendingAck], value: T, purgatory: Purgatory, deadline_ms: int) -> Deferred[T] | None:
+def await_acks[T](acks: Iterable[PendingAck], value: T, purgatory: Purgatory, deadline_ms: int) -> Deferred[T] | None:
     """Return a deferred `value` that is set when each ack has its outcome, which may be a timeout.
 
     Return None if each has its outcome already.

@@ -10,14 +10,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import partial
 from heapq import heapify, heappop, heappush
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias
 
 from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.base.clock import Clock, Timer, TimerSource
 from minikafka.core.base.deferred import Deferred
 from minikafka.unpatched import asyncio
-
-T = TypeVar("T")
 
 _Entry: TypeAlias = list[Any]
 """Deadline, number and operation. A finished operation is set to None to free its memory."""
@@ -246,7 +244,7 @@ class _PredicateWait(DelayedOperation):
         self._answer.set_result(False)
 
 
-async def wait_for(deferred: Deferred[T]) -> T:
+async def wait_for[T](deferred: Deferred[T]) -> T:
     """Wait for `deferred` and return its value, or raise its error.
 
     Cancellation: safe at any point; the value is lost.

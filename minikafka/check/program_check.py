@@ -339,7 +339,7 @@ class ProgramCheck:
             try:
                 parallel = await gather_or_cancel_on_error(self._run_program_once(plan, check_input) for plan in plans)
                 outcome = derive_baseline_from(parallel)
-            except (SharedState, ResultsVary):
+            except SharedState, ResultsVary:
                 raise
             except CheckImpossible:
                 pass  # the runs below show whether the program fails by itself, too

@@ -11,7 +11,7 @@ import re
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from functools import wraps
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast, overload
+from typing import Any, Concatenate, cast, overload
 
 from minikafka.cluster.polling import ServiceFailed, add_blocked_loop_hint, hide_frames_of_failed_wait, is_failed_wait
 from minikafka.cluster.runtime.loop_thread import LoopThread
@@ -20,15 +20,12 @@ from minikafka.core.base.arguments import is_async
 
 __tracebackhide__ = hide_frames_of_failed_wait
 
-P = ParamSpec("P")
-T = TypeVar("T")
-F = TypeVar("F", bound=Callable[..., Any])
 
 is_background_observer: ContextVar[bool] = ContextVar("is_background_observer", default=False)
 """True in a task that reads the cluster periodically. It must not end races at random moments."""
 
 
-def delegate_to_component(method: Callable[Concatenate[Any, P], T]) -> Callable[Concatenate[Any, P], T]:
+def delegate_to_component[**P, T](method: Callable[Concatenate[Any, P], T]) -> Callable[Concatenate[Any, P], T]:
     """Return a method that calls `method` on a part: `self._parts` has them by class name."""
     part = method.__qualname__.partition(".")[0]
 
@@ -38,7 +35,7 @@ def delegate_to_component(method: Callable[Concatenate[Any, P], T]) -> Callable[
     return cluster_method(_copy_method_metadata(method, forward))
 
 
-def cluster_method(method: F) -> F:
+def cluster_method[F: Callable[..., Any]](method: F) -> F:
     """Return a method of `AsyncCluster` with what all of them have in common.
 
     Its log records have reached the handlers when it returns. It shows the current state, so no
@@ -89,7 +86,7 @@ def _end_races(cluster: Any) -> None:
         brokers.races.end()
 
 
-def forward_with_broker_id(method: Callable[Concatenate[Any, int, P], T]) -> Callable[Concatenate[Any, P], T]:
+def forward_with_broker_id[**P, T](method: Callable[Concatenate[Any, int, P], T]) -> Callable[Concatenate[Any, P], T]:
     """Return a method of a broker's handle that calls the cluster's `method` with `self.id`."""
 
     def forward(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> Any:
@@ -136,11 +133,11 @@ class Blocking:
 
 
 @overload
-def as_blocking_method(
+def as_blocking_method[**P, T](
     method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[Any, P], T]: ...
 @overload
-def as_blocking_method(method: Callable[Concatenate[Any, P], T]) -> Callable[Concatenate[Any, P], T]: ...
+def as_blocking_method[**P, T](method: Callable[Concatenate[Any, P], T]) -> Callable[Concatenate[Any, P], T]: ...
 def as_blocking_method(method: Callable[..., Any]) -> Callable[..., Any]:
     """Return a method of a `Blocking` that runs `method` in the loop, and waits for its result."""
     name = method.__name__

@@ -173,7 +173,6 @@ class ChildProcess(asyncio.SubprocessProtocol):
     async def wait(self, timeout_s: float | None = None) -> bool:
         """Wait until `is_running` is False; return False if the time is over."""
         with suppress(TimeoutError):
-            # In Python 3.11, `wait_for` loses a cancellation that coincides with the end.
             async with asyncio.timeout(timeout_s):
                 await self._ended.wait()
         if self._error is not None:

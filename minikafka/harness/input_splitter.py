@@ -123,7 +123,7 @@ class InputSplitter:
         for line in lines:
             try:
                 _check_json(line)
-            except (msgspec.DecodeError, ValueError, RecursionError):
+            except msgspec.DecodeError, ValueError, RecursionError:
                 if line.strip():
                     break
             else:
@@ -274,6 +274,6 @@ class InputSplitter:
 def _is_json(text: str) -> bool:
     try:
         _DECODER.decode(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return False
     return True

@@ -328,7 +328,7 @@ def has_csv_header(lines: Sequence[str]) -> bool:
     for delimiter in ",;\t":
         try:
             names, row = csv.reader(lines[:2], delimiter=delimiter)
-        except (csv.Error, ValueError):
+        except csv.Error, ValueError:
             continue
         if len(names) == len(row) > 1 and all(map(_COLUMN_NAME.fullmatch, names)):
             return not all(map(_COLUMN_NAME.fullmatch, row))

@@ -162,7 +162,7 @@ class RegistryClient:
         try:
             _, answer = await self._request("/v1/metadata/id")
             return str(answer["scope"]["clusters"]["kafka-cluster"])
-        except (ConnectionError, LookupError, TypeError):
+        except ConnectionError, LookupError, TypeError:
             return None
 
     async def _request(self, path: str, body: Mapping[str, Any] | None = None) -> tuple[int, Any]:

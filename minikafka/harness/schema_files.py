@@ -94,5 +94,5 @@ def _imported_files(text: str) -> list[str]:
         from minikafka.schema_registry.protobuf.protobuf_parser import parse_proto
 
         return [element.name for element in parse_proto(text).file_elements if isinstance(element, Import)]
-    except (ImportError, InvalidSchema):
+    except ImportError, InvalidSchema:
         return []

@@ -222,7 +222,7 @@ def _abort_on_send_failure(request: web.BaseRequest, response: web.StreamRespons
     """Close the connection if the client has disconnected, or has stopped reading."""
     try:
         yield
-    except (ConnectionError, TimeoutError):
+    except ConnectionError, TimeoutError:
         response.force_close()
         if request.transport is not None:
             request.transport.abort()

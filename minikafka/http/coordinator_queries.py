@@ -81,7 +81,7 @@ async def _query_coordinators(
         try:
             async with asyncio.timeout(BROKER_SECONDS):
                 entries += await query(broker)
-        except (TimeoutError, KafkaError):
+        except TimeoutError, KafkaError:
             missing.add(broker)
     problems = [describe_missing_coordinator(view, topic, broker) for broker in sorted(missing)]
     entries.sort(key=lambda entry: str(entry[key]))

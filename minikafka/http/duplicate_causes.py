@@ -9,14 +9,13 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from minikafka.cluster.duplicates.duplicate import Duplicate
     from minikafka.cluster.duplicates.write_index import WriteIndex
     from minikafka.cluster.views.partition_state import Record
 
-T = TypeVar("T")
 
 EXAMPLES_MAX = 5
 REASONS = ("unacknowledged", "slow-response", "sent-again", "unknown")
@@ -95,7 +94,7 @@ class Comparison:
         }
 
 
-def _in_chunks(items: Iterator[T]) -> Iterator[list[T]]:
+def _in_chunks[T](items: Iterator[T]) -> Iterator[list[T]]:
     while chunk := list(islice(items, _RECORDS_AT_ONCE)):
         yield chunk
 

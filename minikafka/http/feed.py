@@ -13,7 +13,6 @@ import asyncio
 from collections import deque
 from collections.abc import Sequence
 from heapq import merge
-from typing import TypeVar
 
 from minikafka.broker.event_history import FLOODING_KINDS
 from minikafka.cluster.cluster import AsyncCluster
@@ -25,8 +24,6 @@ from minikafka.core.base.steps import Steps
 from minikafka.http.changes import Event, Offsets, build_changed_offsets_event, find_moved_watermarks, read_offsets
 from minikafka.http.cluster_state import ClusterState, read_cluster_state
 from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order
-
-T = TypeVar("T")
 
 POLL_SECONDS = 0.1
 PAUSE_RATIO = 4
@@ -266,7 +263,7 @@ class EventFeed:
             self._listeners.clear()
 
 
-async def _run_yielding_to_event_loop(steps: Steps[T]) -> T:
+async def _run_yielding_to_event_loop[T](steps: Steps[T]) -> T:
     """Do each step in a turn of the event loop of its own, and return the result."""
     while True:
         try:

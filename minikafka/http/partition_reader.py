@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Awaitable, Sequence
-from typing import TypeVar, cast
+from typing import cast
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.cluster.client.errors import raise_for_error_code
@@ -17,8 +17,6 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records_in_chunks
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.versions import ApiKey
-
-T = TypeVar("T")
 
 ANSWER_SECONDS = 5.0
 """Time for one response of a leader."""
@@ -143,7 +141,7 @@ class PartitionReader:
             raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.partition} has no leader")
         return leader
 
-    async def _await_with_timeout(self, request: Awaitable[T]) -> T:
+    async def _await_with_timeout[T](self, request: Awaitable[T]) -> T:
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 return await request

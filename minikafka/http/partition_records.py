@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError, bad_request
 from minikafka.cluster.client.single_requests import ProduceResult
@@ -17,8 +17,6 @@ from minikafka.http.structs import NewRecordBody
 from minikafka.http.views import partition_indexes_of
 from minikafka.http.write_checks import choose_partition, refuse_expired_records
 from minikafka.schema_registry.record_decoding import SCHEMA_HEADERS
-
-T = TypeVar("T")
 
 GRACE_SECONDS = 5.0
 """Time that a broker gets beyond the timeout in the request."""
@@ -128,7 +126,7 @@ async def init_producer(call: ApiRequest) -> dict[str, Any]:
     return {"producer_id": result.producer_id, "producer_epoch": result.producer_epoch}
 
 
-async def _await_with_timeout(wait_ms: int, work: Awaitable[T]) -> T:
+async def _await_with_timeout[T](wait_ms: int, work: Awaitable[T]) -> T:
     """Return the result of `work`, or raise a 504 if the broker does not answer."""
     try:
         async with asyncio.timeout(wait_ms / 1000 + GRACE_SECONDS):

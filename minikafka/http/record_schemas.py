@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import closing
 from functools import lru_cache, partial
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, bad_request
@@ -34,8 +34,6 @@ from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT
 from minikafka.schema_registry.whole_schema import SchemaWithReferences
 from minikafka.schema_registry.write_rules import find_write_rule
-
-T = TypeVar("T")
 
 _DECODERS_MAX = 64
 _PARTS = ("key", "value")
@@ -132,7 +130,7 @@ class RecordSchemas:
         """Return a version of a subject; None is the latest. Raise a 404 if there is none."""
         return await self._run_on_registry_state(lambda state: _require_version(state, subject, version))
 
-    async def _run_on_registry_state(self, work: Callable[[RegistryState], T]) -> T:
+    async def _run_on_registry_state[T](self, work: Callable[[RegistryState], T]) -> T:
         try:
             self._cluster.leader(SCHEMAS_TOPIC, 0)
         except KafkaError as error:

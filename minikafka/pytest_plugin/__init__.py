@@ -101,7 +101,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     try:
         variables = parse_name_value_setting(early_config, "kafka_env", "")
         has_options = bool(ini_setting(early_config, "kafka_options"))
-    except (TypeError, pytest.UsageError):
+    except TypeError, pytest.UsageError:
         return
     if any(has_options or "{" in text for text in variables.values()):
         from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
@@ -179,7 +179,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
     """Add the state of the test's services and cluster to the report of a failure."""
     outcome = yield
     if outcome.excinfo is not None:

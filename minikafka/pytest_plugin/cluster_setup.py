@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -14,8 +14,6 @@ from minikafka.pytest_plugin.marker import invalid_marker_error
 if TYPE_CHECKING:
     from minikafka.cluster.initial_topics import Topics
     from minikafka.cluster.sync import Cluster
-
-T = TypeVar("T")
 
 
 def import_cluster_class() -> type[Cluster]:
@@ -32,7 +30,7 @@ def import_cluster_class() -> type[Cluster]:
     return Cluster
 
 
-def create_cluster(cluster_class: Callable[..., T], options: Mapping[str, Any]) -> T:
+def create_cluster[T](cluster_class: Callable[..., T], options: Mapping[str, Any]) -> T:
     """Return a cluster that is not started yet."""
     try:
         return cluster_class(**options)

@@ -179,7 +179,7 @@ def _is_cluster(value: object) -> bool:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any]:
     """Keep what a fixture with a wider scope than the test sets up in the shared cluster, until it ends."""
     if request.scope == "function" or fixturedef.func.__module__ == __name__:
         yield

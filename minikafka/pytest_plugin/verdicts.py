@@ -51,7 +51,7 @@ class Verdicts:
             _fail_for_writers(writers)
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
         """Note what to judge after the fixtures of a passed test, which can still fire or remove a fault."""
         yield
         if call.when == "call" and call.excinfo is None:
@@ -72,7 +72,7 @@ class Verdicts:
             _fail_for_writers([each for each in _take_writers() if each[1] not in (item.nodeid, SESSION_OWNER)])
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, Any]:
         """Judge the faults of a fixture that outlives a test at the end of that fixture."""
         if request.scope == "function":
             yield

@@ -91,7 +91,7 @@ def build_payload_decoder(schema: SchemaWithReferences, *, dates_as_text: bool =
             if data.read(1):
                 raise ValueError("it has bytes after its end")
             return format_json(value)
-        except (InvalidSchema, RecursionError):
+        except InvalidSchema, RecursionError:
             problem = "it is nested too deeply, or the records have too many values"
             raise ValueError(problem) from None
 

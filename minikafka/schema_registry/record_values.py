@@ -72,8 +72,7 @@ def check_stack(percent_max: int) -> None:
     """Raise `NestedTooDeeply` if a library, whose calls per level are unknown, has used too much of the stack.
 
     Args:
-        percent_max: the share of the recursion limit. On Python 3.11, calls of built-in functions
-            count toward that limit too, but cannot be seen here.
+        percent_max: the share of the recursion limit.
     """
     calls_max = sys.getrecursionlimit() * percent_max // 100
     try:

@@ -14,7 +14,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures.thread import ThreadPoolExecutor
 from contextlib import ExitStack, nullcontext
 from itertools import count
-from typing import Self, TypeVar
+from typing import Self
 
 import msgspec
 from aiohttp import web
@@ -50,9 +50,6 @@ by their reference counts when the work ends.
 """
 SHUTDOWN_SECONDS = 1.0
 """Time that running requests get when the server closes."""
-
-
-T = TypeVar("T")
 
 
 class SchemaRegistryServer:
@@ -277,7 +274,7 @@ class PausingThread:
     def __init__(self) -> None:
         self._executor = ThreadPoolExecutor(1, "minikafka-registry", keep_running_at_breakpoints)
 
-    async def run_yielding_to_event_loop(self, function: Callable[[], T]) -> T:
+    async def run_yielding_to_event_loop[T](self, function: Callable[[], T]) -> T:
         """Return the result of a function. A cancellation ends the function at its next pause."""
         loop = asyncio.get_running_loop()
         loop_thread = threading.get_ident()

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from urllib.parse import parse_qs, unquote
 
 import msgspec
@@ -53,8 +53,6 @@ _CONFIGS = (
 )
 # Configs of which the registry has only the default.
 _FIXED_CONFIGS = {"compatibilityPolicy": "STRICT", "validateFields": False, "validateRules": False}
-
-T = TypeVar("T")
 
 
 class RegistryCall(NamedTuple):
@@ -155,12 +153,12 @@ class _Handlers:
     def _query_flag(self, name: str) -> bool:
         return self._query_parameter(name).lower() == "true"
 
-    def _paginate(self, entries: list[T]) -> list[T]:
+    def _paginate[T](self, entries: list[T]) -> list[T]:
         """Return the entries that `offset` and `limit` select."""
         offset, limit = (_parse_integer(self._query_parameter(name) or "0") for name in ("offset", "limit"))
         return entries[max(offset, 0) :][: limit if limit > 0 else None]
 
-    def _decode_body(self, body_type: type[T]) -> T:
+    def _decode_body[T](self, body_type: type[T]) -> T:
         if not self._call.body:
             raise RegistryError(422, "the request needs a body")
         return msgspec.json.decode(self._call.body.removeprefix(b"\xef\xbb\xbf"), type=body_type)

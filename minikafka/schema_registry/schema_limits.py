@@ -146,7 +146,7 @@ class TypePair(NamedTuple):
     context: Any = None
 
 
-IncompatibilitySearch: TypeAlias = Generator[Any, Any, None]
+IncompatibilitySearch: TypeAlias = Generator[Any, Any]
 """The comparison of one pair. It yields its problems.
 
 For the problems of inner types it yields a `TypePair`, and receives their list.

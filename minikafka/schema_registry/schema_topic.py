@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import asynccontextmanager, nullcontext
 from itertools import cycle
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import msgspec
 
@@ -30,8 +30,6 @@ _RETRY_S = 0.05
 _BYTES = 1 << 20
 _EARLIEST = -2
 _RETENTION_LIMITS = ("retention.ms", "retention.bytes")
-
-T = TypeVar("T")
 
 
 class SchemaCluster(Protocol):
@@ -181,7 +179,7 @@ class SchemaTopic:
                 self._last = record
                 try:
                     decoded = decode_record(record.key, record.value, record.timestamp_ms)
-                except (msgspec.MsgspecError, UnicodeError, RecursionError):
+                except msgspec.MsgspecError, UnicodeError, RecursionError:
                     continue  # another program wrote it; Confluent's registry skips it, too
                 if decoded is not None:
                     self.state.replay(decoded)
@@ -198,7 +196,7 @@ class SchemaTopic:
             if error.code is not ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
 
-    async def _retry(self, attempt: Callable[[], Awaitable[T]], *, with_lock: bool = False) -> T:
+    async def _retry[T](self, attempt: Callable[[], Awaitable[T]], *, with_lock: bool = False) -> T:
         """Repeat an attempt while the cluster has temporary errors or does not answer.
 
         Args:

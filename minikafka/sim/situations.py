@@ -42,7 +42,7 @@ def situations_declared_in(scenario: Callable[..., Any]) -> list[str]:
     """
     try:
         tree = ast.parse(textwrap.dedent(inspect.getsource(scenario)))
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return []
     return [
         str(name.value)

@@ -68,7 +68,7 @@ else:
 def disable_address_randomization() -> None:
     """Execute this process again without address randomization, if permitted (Linux).
 
-    Sets of plain objects are ordered by address. `hash(None)` is an address before Python 3.12.
+    Sets of plain objects are ordered by address.
     """
     import ctypes
 

@@ -5,11 +5,9 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import signal
 import sys
 import threading
-from _thread import allocate_lock
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from types import FrameType
@@ -80,29 +78,14 @@ def forward_signals(loop: asyncio.AbstractEventLoop, child: subprocess.Popen[byt
         install_signal_handlers(loop, forward, (*of_terminal, *others))
 
 
-_READING_STACK = allocate_lock()
-
-
 def stack_of_thread(ident: int) -> list[FrameType]:
-    """Return a thread's frames, innermost first; none if the thread has ended, or another stack is being read."""
-    # In Python 3.11, creating a frame object can start a collection, during which the other thread
-    # runs on. The process then deadlocks (CPython gh-106883), or reads a freed frame and crashes.
-    # The lock keeps a second reader from enabling collections too early.
-    if not _READING_STACK.acquire(blocking=False):
-        return []
-    collects = gc.isenabled()
-    gc.disable()
-    try:
-        stack = []
-        frame = sys._current_frames().get(ident)  # noqa: SLF001 - of Python
-        while frame is not None:
-            stack.append(frame)
-            frame = frame.f_back
-        return stack
-    finally:
-        if collects:
-            gc.enable()
-        _READING_STACK.release()
+    """Return a thread's frames, innermost first; none if the thread has ended."""
+    stack = []
+    frame = sys._current_frames().get(ident)  # noqa: SLF001 - of Python
+    while frame is not None:
+        stack.append(frame)
+        frame = frame.f_back
+    return stack
 
 
 def start_repeating_alarm(seconds: float, handle: Callable[[FrameType | None], object]) -> Callable[[], object]:

@@ -38,6 +38,6 @@ def wall_ns() -> int:
         if not is_version_2 or _TIME.monotonic == _TIME.time:
             try:
                 return int(originals.original_time_ns())
-            except (AttributeError, ValueError):  # it is being imported, or is not travelling
+            except AttributeError, ValueError:  # it is being imported, or is not travelling
                 pass
     return int(_TIME.time_ns())

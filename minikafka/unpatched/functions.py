@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from types import FunctionType
-from typing import TypeVar
-
-F = TypeVar("F")
 
 
-def with_globals(function: F, **names: object) -> F:
+def with_globals[F](function: F, **names: object) -> F:
     """Return a copy of a function in which these global names have other values.
 
     >>> from posixpath import basename

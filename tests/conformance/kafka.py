@@ -306,7 +306,7 @@ class ApacheKafka:
             with RawClient("127.0.0.1", self._ports[node][0], timeout_s=5.0) as client:
                 client.send(18, 0)
                 answer = client.send(60, 0)
-        except (OSError, ConnectionClosedError):
+        except OSError, ConnectionClosedError:
             return 0
         return len(answer.brokers)
 

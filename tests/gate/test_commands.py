@@ -51,7 +51,7 @@ def test_make_browser_installs_a_missing_browser_or_says_how_to_name_one(has_pac
     assert ("MINIKAFKA_CHROMIUM" in done.stderr) != has_package
 
 
-@pytest.mark.parametrize(("old", "message"), [("3.10", "is older than Python 3.11"), ("", "No Python >= 3.11 found")])
+@pytest.mark.parametrize(("old", "message"), [("3.14", "is older than Python 3.15"), ("", "No Python >= 3.15 found")])
 @pytest.mark.skipif(not shutil.which("make"), reason="make is not installed")
 def test_make_refuses_an_old_python(old: str, message: str, tmp_path: Path) -> None:
     """Without a Python that is new enough, `make up` says so and installs nothing."""

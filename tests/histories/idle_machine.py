@@ -5,11 +5,9 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import psutil
-
-Result = TypeVar("Result")
 
 OTHER_WORK_MAX = 0.05
 """The share of all cores that other processes, and the host of a virtual machine, may take."""
@@ -58,7 +56,7 @@ def require_idle_machine(read: Callable[[], Usage] = read_usage) -> None:
         raise BusyMachineError(f"{_describe(share)}. Stop that work, and start again")
 
 
-def run_undisturbed(name: str, play: Callable[[], Result], read: Callable[[], Usage] = read_usage) -> Result:
+def run_undisturbed[Result](name: str, play: Callable[[], Result], read: Callable[[], Usage] = read_usage) -> Result:
     """Return the result of the first call of `play` that other work did not disturb.
 
     `play` must wait for each process that it starts, or the time of that process counts as other work.

@@ -159,7 +159,7 @@ class Player:
         try:
             async with asyncio.timeout_at(end):
                 result = await getattr(self, f"_do_{action}")(*arguments)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             result = "not finished"
         await asyncio.sleep(end - self._now())
         facts, views = await self._probe.observe(self._running())

@@ -41,9 +41,3 @@ def test_files_of_the_cross_platform_suite_exist() -> None:
     """The gate does not run it as a whole, and so would not notice a renamed file."""
     names = (ROOT / "tests" / "systems" / "suite.txt").read_text("utf-8").split()
     assert [name for name in names if not (ROOT / name.partition("::")[0]).exists()] == []
-
-
-def test_no_regular_expression_repeats_a_group_possessively() -> None:
-    """Python before 3.11.5, such as Debian 12's, matches that wrongly. An atomic group, `(?>(?:…)*)`, works."""
-    possessive = re.compile(r"\(\?:.*\)[*+?]\+")
-    assert [path.name for path in modules(ROOT, "minikafka") if possessive.search(path.read_text("utf-8"))] == []

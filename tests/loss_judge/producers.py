@@ -58,7 +58,7 @@ async def write_with_aiokafka(servers, name, account, draws, pause_s):
             while True:
                 write = _write_transaction if name == "transactional" else _write_batch
                 await write(producer, name, account, draws, pause_s)
-        except (KafkaError, AssertionError):  # aiokafka asserts the state of its transactions
+        except KafkaError, AssertionError:  # aiokafka asserts the state of its transactions
             await asyncio.sleep(pause_s)
         finally:
             with suppress(Exception):
@@ -113,7 +113,7 @@ async def write_with_confluent_kafka(servers, name, account, draws, pause_s):
                     producer.produce(TOPIC, value, sent.key, 0, headers=list(sent.headers), on_delivery=report)
                 await asyncio.sleep(pause_s * draws.uniform(0.5, 1.5))
                 producer.poll(0)
-        except (KafkaException, SystemError):  # a loss can be a fatal error for an idempotent producer
+        except KafkaException, SystemError:  # a loss can be a fatal error for an idempotent producer
             await asyncio.sleep(pause_s)
         finally:
             with suppress(KafkaException, SystemError):

@@ -10,7 +10,7 @@ import asyncio
 import uuid
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.client_telemetry import ClientTelemetry
@@ -60,7 +60,6 @@ if TYPE_CHECKING:
 
 __all__ = ["BrokerStub", "code", "registered"]
 
-T = TypeVar("T")
 CLUSTER_ID = "AAAAAAAAAAAAAAAAAAAAAQ"
 
 
@@ -76,7 +75,7 @@ class StubQuorum:
         self.fetched = Condition(self)
         self.machine.start(clock.monotonic_ms())
 
-    async def run_controller_operation(self, decide: Callable[[Controller, int], Decision[T]]) -> T:
+    async def run_controller_operation[T](self, decide: Callable[[Controller, int], Decision[T]]) -> T:
         """Commit and apply a decision, and return its response."""
         return self._broker.commit(decide(self._broker.controller, self._clock.monotonic_ms()))
 
@@ -263,7 +262,7 @@ class BrokerStub:
         self.asked.append(asyncio.get_running_loop().create_task(ask()))
         return answer
 
-    def spawn(self, coroutine: Coroutine[Any, Any, T]) -> Deferred[T]:
+    def spawn[T](self, coroutine: Coroutine[Any, Any, T]) -> Deferred[T]:
         """Keep the coroutine for `run_spawned`, which sets its result."""
         answer: Deferred[T] = Deferred()
 
@@ -302,7 +301,7 @@ class BrokerStub:
         for coroutine in (*self.spawned, *self._unstarted):
             coroutine.close()
 
-    def commit(self, decision: Decision[T]) -> T:
+    def commit[T](self, decision: Decision[T]) -> T:
         """Append, commit and apply the records of a decision, and return its response."""
         self.replay(decision.records)
         return decision.result

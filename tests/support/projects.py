@@ -121,7 +121,7 @@ def consecutive_ports(count: int) -> Iterator[int]:
                 for port in range(first + 1, first + count):
                     for bound in bind_sockets("127.0.0.1", port):
                         stack.enter_context(bound)
-            except (OSError, OverflowError):
+            except OSError, OverflowError:
                 continue
             yield first
             return

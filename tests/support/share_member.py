@@ -59,7 +59,7 @@ async def share_member(
         member = _Member(bootstrap, uuid.UUID(int=(number << 32) + life), ledger, releases, limit, rejects)
         try:
             await member.live(topic)
-        except (ConnectionLost, KafkaError, OSError):
+        except ConnectionLost, KafkaError, OSError:
             await asyncio.sleep(0.5)
         finally:
             await member.close()

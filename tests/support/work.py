@@ -5,18 +5,16 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from itertools import pairwise
-from typing import TypeVar
 
 __all__ = ["worked"]
 
-T = TypeVar("T")
 
 _TURNS = 2_000_000
 _TURNS_S = 0.05
 """The processor time of that many turns of an empty loop, on the idle machine of the limits."""
 
 
-def worked(job: Callable[[], T]) -> tuple[float, T]:
+def worked[T](job: Callable[[], T]) -> tuple[float, T]:
     """Return the seconds that a job takes on an idle machine, and its result.
 
     Programs that share caches and cores make processor time longer, too. An empty loop before and

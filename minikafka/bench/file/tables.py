@@ -7,7 +7,7 @@ import tomllib
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias
 
 import msgspec
 from msgspec import inspect, structs
@@ -21,7 +21,6 @@ KeyPath: TypeAlias = tuple[str | int, ...]
 """The keys of tables and the indexes of arrays that lead to a value."""
 
 _LISTED_MAX = 30
-S = TypeVar("S", bound=msgspec.Struct)
 
 FLAT_TABLES = ("config", "client_config", "commands", "env", "expect", "figures")
 """The tables whose keys may have dots."""
@@ -194,7 +193,7 @@ def _reject_client_keys_without_effect(entry: dict[str, Any], path: KeyPath) -> 
             raise BadValue((*path, key), "env has an effect only on a command: remove it")
 
 
-def _parse_struct(
+def _parse_struct[S: msgspec.Struct](
     target_type: type[S],
     data: object,
     path: KeyPath,

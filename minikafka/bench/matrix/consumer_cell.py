@@ -121,7 +121,7 @@ class ConsumerProcess:
                     await work(self, records)
             except ClientError:  # the process has lost its membership, and joins again
                 self._polled = None
-            except (KafkaError, ConnectionLost):
+            except KafkaError, ConnectionLost:
                 return
 
     async def _connect(self) -> None:

@@ -180,7 +180,7 @@ class RetryingProducer:
                 self._leader = leader.broker_id
                 self._asked = leader.host, leader.port
                 return
-        except (ConnectionLost, KafkaError):
+        except ConnectionLost, KafkaError:
             pass
         finally:
             await cluster.close()

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapp
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.results import RoleChange
@@ -34,7 +34,6 @@ from minikafka.core.wire.versions import ApiKey
 if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity
 
-T = TypeVar("T")
 
 TIMEOUT_S = 120.0
 """The time limit of each wait for the cluster. Brokers start slowly on a busy machine."""
@@ -169,7 +168,7 @@ class ClusterMonitor:
         self.changes = [RoleChange(0.0, "controller", self.controller)]
         self.changes += [role_change_of(partition, state, 0.0) for partition, state in self.partitions.items()]
 
-    async def retry_on_healthy_broker(
+    async def retry_on_healthy_broker[T](
         self, step: Callable[[RemoteCluster, int], Awaitable[T | None]], description: str, timeout_s: float = TIMEOUT_S
     ) -> T:
         """Repeat a step with a broker that has no fault, until it returns a value.

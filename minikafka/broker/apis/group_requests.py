@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from minikafka.broker.apis.permissions import (
     NOT_ASKED,
@@ -33,9 +33,6 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ConsumerGroupDescribeRequest, ShareGroupDescribeRequest
 
     _DescribeRequest: TypeAlias = ConsumerGroupDescribeRequest | ShareGroupDescribeRequest
-
-
-T = TypeVar("T")
 
 
 def check_group_id(group_id: str) -> None:
@@ -143,7 +140,7 @@ def build_heartbeat_response(answer: ConsumerHeartbeatAnswer | ShareHeartbeatAns
     }
 
 
-def respond_if_write_fails(
+def respond_if_write_fails[T](
     log_write: Deferred[None], answer: Deferred[T], build_error_answer: Callable[[ErrorCode], T]
 ) -> None:
     """Complete a pending `answer` with an error if the write to the log fails."""

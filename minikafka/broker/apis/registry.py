@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from importlib import import_module
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias
 
 from msgspec import Struct
 
@@ -21,7 +21,6 @@ from minikafka.core.wire.versions import SERVED, ApiKey
 Handler: TypeAlias = Callable[..., Any]
 # The answer for a request refused as a whole: (request, error, version) -> shape.
 ErrorResponseBuilder: TypeAlias = Callable[[Any, KafkaError, int], Any]
-H = TypeVar("H", bound=Handler)
 
 
 def error_code_response(request: object, error: KafkaError, version: int) -> Shape:
@@ -88,7 +87,7 @@ REGISTERED: dict[int, Registration] = _Handlers()
 """The handler of every served API."""
 
 
-def api_handler(
+def api_handler[H: Handler](
     key: ApiKey, *, controller: bool = False, on_error: ErrorResponseBuilder | None = None
 ) -> Callable[[H], H]:
     """Register the decorated function as the handler of `key`.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from types import MappingProxyType
-from typing import Protocol, TypeVar
+from typing import Protocol
 from uuid import UUID
 
 from minikafka.broker.apis.registry import ErrorResponseBuilder, error_fields
@@ -24,28 +24,23 @@ class _Partition(Protocol):
     partition: int
 
 
-T = TypeVar("T")
-P = TypeVar("P", bound=_Partition)
-P_co = TypeVar("P_co", bound=_Partition, covariant=True)
-
-
-class _Topic(Protocol[P_co]):
+class _Topic[P: _Partition](Protocol):
     topic_id: UUID | None
 
     @property
-    def partitions(self) -> Sequence[P_co]: ...
+    def partitions(self) -> Sequence[P]: ...
 
 
-class _StateRequest(Protocol[P_co]):
+class _StateRequest[P: _Partition](Protocol):
     """A request to the share coordinator; its APIs differ only in the fields of a partition."""
 
     group_id: str
 
     @property
-    def topics(self) -> Sequence[_Topic[P_co]]: ...
+    def topics(self) -> Sequence[_Topic[P]]: ...
 
 
-Decide = Callable[[ShareCoordinator, ShareKey, P, Moment], Decision[T]]
+type Decide[P, T] = Callable[[ShareCoordinator, ShareKey, P, Moment], Decision[T]]
 """Calls the coordinator for one share-partition, with its part of the request."""
 
 
@@ -71,7 +66,7 @@ def _partition_result(partition: int, error: KafkaError | None, fields: Shape) -
     return {"partition": partition, **error_fields(error), **fields}
 
 
-async def handle_share_state_request(
+async def handle_share_state_request[P: _Partition, T](
     request: _StateRequest[P],
     context: RequestContext,
     decide: Decide[P, T],
@@ -101,7 +96,7 @@ async def handle_share_state_request(
     return {"results": group_entries_by_topic(results, "topic_id")}
 
 
-def _submit_to_coordinator(
+def _submit_to_coordinator[P: _Partition, T](
     group_id: str, topic: _Topic[P], partition: P, context: RequestContext, decide: Decide[P, T]
 ) -> Deferred[T]:
     key = ShareKey(group_id, topic.topic_id or ZERO_ID, partition.partition)

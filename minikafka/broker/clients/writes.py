@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.clients.write import Write
 from minikafka.core.base.ids import Offset, TopicPartition
@@ -28,8 +28,6 @@ _RESUMING_MS = 100
 """A broker reads the requests that have waited during a pause within this time."""
 
 Trouble: TypeAlias = Literal["unacknowledged", "slow-response"]
-
-_Entry = TypeVar("_Entry", bound="Write | Overtaking")
 
 
 class SavedWrites(NamedTuple):
@@ -180,6 +178,6 @@ class WriteLedger:
         self.restore(SavedWrites(), None)
 
 
-def _take_topics(old: Iterable[_Entry], new: Iterable[_Entry], topics: Collection[str]) -> tuple[_Entry, ...]:
+def _take_topics[E: Write | Overtaking](old: Iterable[E], new: Iterable[E], topics: Collection[str]) -> tuple[E, ...]:
     kept = (each for each in old if each.partition.topic not in topics)
     return (*kept, *(each for each in new if each.partition.topic in topics))

@@ -9,7 +9,7 @@ services above it. KIP-848, KIP-932.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.services import BrokerServices
@@ -22,11 +22,8 @@ from minikafka.core.metadata.image import MetadataImage
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.coordinator_runner import CoordinatorMachine, CoordinatorRunner
 
-C = TypeVar("C", bound="CoordinatorMachine")
-T = TypeVar("T")
 
-
-class CoordinatorRegistry(Generic[C]):
+class CoordinatorRegistry[C: CoordinatorMachine]:
     """All coordinators of one internal topic on this broker, by partition.
 
     A coordinator is loaded when this broker becomes the leader of its partition, and unloaded
@@ -96,7 +93,7 @@ class CoordinatorRegistry(Generic[C]):
         """Return all runners, ordered by partition."""
         return [runner for _, runner in sorted(self._partitions.items())]
 
-    def run_write_operation(self, key: str, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
+    def run_write_operation[T](self, key: str, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
         """Let the coordinator of a key decide; see `CoordinatorRunner.run_write_operation`."""
         return self.runner_for(key).run_write_operation(decide)
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Any, Generic, NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 from msgspec.structs import replace
 
@@ -34,8 +34,6 @@ from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
-
-T = TypeVar("T")
 
 logger = BrokerLogger(__name__)
 
@@ -67,9 +65,6 @@ class CoordinatorMachine(Protocol):
 
     def schedule_expiry_check_now(self, now: Moment, /) -> None:
         """Let the next `run_due_tasks` do all periodic checks."""
-
-
-C = TypeVar("C", bound=CoordinatorMachine)
 
 
 class RecordFormat(NamedTuple):
@@ -133,7 +128,7 @@ class _UncommittedWrite(DelayedOperation):
         self._failed()
 
 
-class CoordinatorRunner(Watcher, Generic[C]):
+class CoordinatorRunner[C: CoordinatorMachine](Watcher):
     """Runs one machine on one partition, for one tenure of this broker as the leader.
 
     Args:
@@ -191,7 +186,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
 
     # --- requests ----------------------------------------------------------------------------
 
-    def run_write_operation(self, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
+    def run_write_operation[T](self, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
         """Let the machine decide; the value is set when the records are committed.
 
         Raises:
@@ -206,12 +201,12 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._schedule_tick()
         return answer
 
-    def run_read_operation(self, query: Callable[[C], T]) -> T:
+    def run_read_operation[T](self, query: Callable[[C], T]) -> T:
         """Read the committed state; raise KafkaError as `run_write_operation`."""
         self._check_active()
         return query(self.coordinator)
 
-    def read_after_pending_writes(self, query: Callable[[C], T]) -> Deferred[T]:
+    def read_after_pending_writes[T](self, query: Callable[[C], T]) -> Deferred[T]:
         """Wait until everything written so far is committed, then read the state."""
         self._check_active()
         reached: Deferred[None] = Deferred()
@@ -318,11 +313,11 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self.coordinator.replay(records)
         self._wait_for_commit(Decision(tuple(records), None), end_offset, Deferred())
 
-    def _execute_decision(self, decision: Decision[T], answer: Deferred[T]) -> None:
+    def _execute_decision[T](self, decision: Decision[T], answer: Deferred[T]) -> None:
         self._append_and_answer_on_commit(decision, answer)
         self._on_state_change(decision, answer)
 
-    def _append_and_answer_on_commit(self, decision: Decision[T], answer: Deferred[T]) -> None:
+    def _append_and_answer_on_commit[T](self, decision: Decision[T], answer: Deferred[T]) -> None:
         if not decision.records:
             if not self._waiting:
                 if decision.on_commit is not None:
@@ -349,7 +344,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         # `on_condition_changed`.
         self._replicas.on_appended(self.partition, -1)
 
-    def _wait_for_commit(self, decision: Decision[T], end_offset: Offset, answer: Deferred[T]) -> None:
+    def _wait_for_commit[T](self, decision: Decision[T], end_offset: Offset, answer: Deferred[T]) -> None:
         write = _UncommittedWrite(decision, end_offset, answer, self._now, self._on_log_progress)
         self._waiting.append(write)
         deadline_ms = self._clock.monotonic_ms() + self._commit_timeout_ms

@@ -166,7 +166,7 @@ async def _await_outcomes(
 ) -> dict[TopicPartition, MarkerOutcome]:
     try:
         response = await wait_for(answer)
-    except (ChannelClosed, KafkaError):
+    except ChannelClosed, KafkaError:
         return dict.fromkeys(partitions, MarkerOutcome.AGAIN)
     return {
         TopicPartition(topic.name, partition.partition_index): marker_outcome_for_error(

@@ -10,7 +10,7 @@ Counterpart: ProducerIdManager. KIP-730.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.forwarding import forward_to_controller
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from minikafka.core.transactions.transaction_commands import EndTransaction
     from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 
-T = TypeVar("T")
 TRANSACTIONS_TOPIC = "__transaction_state"
 
 
@@ -122,7 +121,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
             partition, coordinator, self._replicas, services, leader_epoch, self._marker_traffic
         )
 
-    async def write_with_producer_id(
+    async def write_with_producer_id[T](
         self, key: str, decide: Callable[[TransactionCoordinator, ProducerId | None, Moment], Decision[T]]
     ) -> T:
         """Let the coordinator of a key decide, with a new producer id if the decision needs one.

@@ -53,10 +53,6 @@ RESET_BY_CLIENT = "the client reset it"
 _HTTP_METHODS = (b"GET ", b"HEAD", b"POST", b"PUT ", b"DELE", b"OPTI", b"PATC", b"CONN", b"PRI ")
 
 
-def _do_nothing() -> None:
-    pass
-
-
 def end_cycle_of_transport(transport: object) -> None:
     """Let a transport that has lost its connection be freed without a garbage collection.
 
@@ -64,7 +60,7 @@ def end_cycle_of_transport(transport: object) -> None:
     such garbage would stay.
     """
     if hasattr(transport, "_read_ready_cb"):
-        transport._read_ready_cb = None  # noqa: SLF001 - as its method `close` does since Python 3.12
+        transport._read_ready_cb = None  # noqa: SLF001 - as its method `close` does
 
 
 def _describe_bad_frame(data: bytes, frame_bytes_max: int) -> str:
@@ -694,12 +690,7 @@ class Connection(asyncio.BufferedProtocol):
                 elif self._writer is not None:
                     self._writer.write(buffers)
                 elif not self._transport.is_closing():
-                    # On a closing transport `write` does nothing, but in CPython 3.12 and 3.13
-                    # `writelines` fails, or leaves the descriptor registered with the selector.
                     self._transport.writelines(buffers)
-                    # Some releases of CPython 3.12 and 3.13 omit this call after `writelines`,
-                    # and queue without limit for a client that does not read.
-                    getattr(self._transport, "_maybe_pause_protocol", _do_nothing)()
                 if receipts:
                     self._report_delivery(receipts)
         if self._last is not None and slots and slots[0] is self._last:

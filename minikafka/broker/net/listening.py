@@ -132,7 +132,7 @@ def is_address(host: str) -> bool:
     try:
         if host:
             socket.inet_pton(socket.AF_INET6 if ":" in host else socket.AF_INET, host)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return True
 
@@ -143,7 +143,7 @@ def is_this_machine(host: str) -> bool:
     try:
         with socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET) as probe:
             probe.bind((host, 0))
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return False
     return True
 
@@ -158,7 +158,7 @@ def is_beyond_loopback(host: str) -> bool:
         return False
     try:
         return not all(is_loopback(str(address[0])) for *_, address in socket.getaddrinfo(host, None))
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return False  # the start fails, because it cannot listen there
 
 

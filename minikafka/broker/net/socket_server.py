@@ -68,7 +68,7 @@ class ListenBacklogFiller:
                 filler.getpeername()
                 listener.accept()[0].close()
         self.close()
-        # asyncio has no public way to accept again. These two are the same in 3.11 to 3.15.
+        # asyncio has no public way to accept again.
         server: Any = self._server
         server._serving = False  # noqa: SLF001 - of asyncio
         server._start_serving()  # noqa: SLF001 - of asyncio

@@ -1,8 +1,7 @@
 """Sends large responses to a socket from the memory of the log.
 
-asyncio copies what it writes: until CPython 3.11 `writelines` joins its buffers, and all releases
-copy what the socket does not take at once. For a response of 20 MiB that costs more than the
-sending. `SocketWriter` passes the buffers to the kernel. If the socket is full, asyncio gets the
+asyncio keeps a buffer of its own for what the socket does not take at once. For a response of 20 MiB
+that costs more than the sending. `SocketWriter` passes the buffers to the kernel. If the socket is full, asyncio gets the
 next small piece, and calls `resume_writing` after it has sent the piece.
 """
 

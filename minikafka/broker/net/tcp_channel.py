@@ -26,7 +26,7 @@ SCRATCH_BYTES = 8 * 1024
 
 
 def _write_if_open(transport: asyncio.WriteTransport, buffers: list[bytes | bytearray | memoryview]) -> None:
-    # In CPython 3.12 and 3.13 `writelines` fails on a closing transport. The request then
+    # `writelines` can fail or warn on a closing transport. The request then
     # fails with the others in `connection_lost`.
     if not transport.is_closing():
         transport.writelines(buffers)

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, wait_for
@@ -50,8 +49,6 @@ from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore
 from minikafka.core.quorum.state_store import QuorumStateStore
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.core.replication.follower import PartitionFollower
-
-T = TypeVar("T")
 
 
 class QuorumDriver:
@@ -181,7 +178,7 @@ class QuorumDriver:
 
     # --- decisions ---
 
-    async def run_controller_operation(self, decide: Callable[[Controller, int], Decision[T]]) -> T:
+    async def run_controller_operation[T](self, decide: Callable[[Controller, int], Decision[T]]) -> T:
         """Let the controller decide, and return the result when the records are applied here.
 
         A result without records depends on the controller's earlier decisions, and waits until
@@ -265,7 +262,7 @@ class QuorumDriver:
         if self._services.metadata.image.offset <= offset:
             raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, "The new voters have not committed it in time.")
 
-    def _execute_decision(self, decide: Callable[[Controller, int], Decision[T]]) -> tuple[Offset, Decision[T]]:
+    def _execute_decision[T](self, decide: Callable[[Controller, int], Decision[T]]) -> tuple[Offset, Decision[T]]:
         controller = self.controller
         if controller is None:
             raise KafkaError(ErrorCode.NOT_CONTROLLER)

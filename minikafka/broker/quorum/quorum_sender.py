@@ -81,7 +81,7 @@ class QuorumSender:
         clock = self._services.clock
         try:
             answer = messages.parse_vote_response(done.result())
-        except (ChannelClosed, KafkaError):
+        except ChannelClosed, KafkaError:
             machine.on_vote_unanswered(effect.target, effect.request, clock.unadvanced_monotonic_ms())
             self._execute_effects([])
             return
@@ -97,7 +97,7 @@ class QuorumSender:
         self.answered.notify_watchers()
         try:
             leader_id, epoch = messages.parse_leader_and_epoch(done.result())
-        except (ChannelClosed, KafkaError):
+        except ChannelClosed, KafkaError:
             leader_id = -1
             epoch = -1
         now_ms = self._services.clock.unadvanced_monotonic_ms()

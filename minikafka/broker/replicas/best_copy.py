@@ -185,7 +185,7 @@ class IncompleteLogRecovery:
                 responses = await fetch_partitions_from_replica(
                     self._services, broker_partitions, broker_id, 0, END_EPOCH
                 )
-            except (ChannelClosed, KafkaError):
+            except ChannelClosed, KafkaError:
                 continue
             for partition, response in responses.items():
                 if response.diverging_epoch is not None:
@@ -213,7 +213,7 @@ class IncompleteLogRecovery:
             before = log.last_epoch, log.log_end_offset
             try:
                 await self._copy_log(partition, source, copy)
-            except (ChannelClosed, KafkaError):
+            except ChannelClosed, KafkaError:
                 self._awaited[partition] = [source]
                 return False
             if (log.last_epoch, log.log_end_offset) != before:

@@ -7,13 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import lru_cache
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 from uuid import UUID
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.message_fields import field_names, replace_fields
-
-M = TypeVar("M")
 
 _GROUP, _TRANSACTION, _TOPIC, _TOPIC_ID, _PARTITION = range(5)
 
@@ -80,7 +78,7 @@ def resources_named_in(message: Any) -> Iterator[ResourceRef]:
     return _walk_resources(message, ResourceRef())
 
 
-def remove_resources(message: M, should_remove: Callable[[ResourceRef], bool]) -> tuple[M, bool]:
+def remove_resources[M](message: M, should_remove: Callable[[ResourceRef], bool]) -> tuple[M, bool]:
     """Return the message without the parts for which `should_remove` is true, and whether any is left."""
     return _remove_from_struct(message, ResourceRef(), should_remove)
 

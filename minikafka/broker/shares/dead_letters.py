@@ -56,7 +56,7 @@ class DeadLetters:
             limit = self._services.metadata.image.topic_config(topic).max_message_bytes
             for batch in _split_into_batches(records, limit):
                 await self._produce(key, batch)
-        except (KafkaError, ChannelClosed):
+        except KafkaError, ChannelClosed:
             return False
         return True
 

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TypeVar
 
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
@@ -35,8 +34,6 @@ from minikafka.core.groups.share.share_state import (
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.shares.share_state_records import ShareKey
 
-T = TypeVar("T")
-
 
 class ShareGroupState:
     """Connects the share groups of this broker with their share state."""
@@ -60,7 +57,7 @@ class ShareGroupState:
 
         return map_deferred(answer, initialize_if_needed)
 
-    async def _run_group_write_operation(self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
+    async def _run_group_write_operation[T](self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
         return await wait_for(
             self._groups.run_write_operation(group_id, lambda coordinator, _: decide(coordinator.table))
         )

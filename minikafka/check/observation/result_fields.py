@@ -38,7 +38,7 @@ def fields_of(result: AppResult) -> Mapping[str, str]:
         if document is not None:
             named = dict(_flatten_json(document, ""))
             return key_field | {f"value.{name}" if name in key_field else name: value for name, value in named.items()}
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         pass
     columns = re.split(r"[|\t]" if re.search(r"[|\t]", text) else r"[\s,;&]+", text.strip())
     return key_field | {str(number): column.strip() for number, column in enumerate(columns, 1)}
@@ -109,7 +109,9 @@ def are_all_totals_higher(expected: Sequence[AppResult], actual: Sequence[AppRes
         candidates.sort()
     for shape, numbers in sorted((_split_numeric_fields(result, ignored) for result in expected), key=lambda p: p[1]):
         candidates = higher[shape]
-        match = next((candidate for candidate in candidates if all(map(float.__ge__, candidate, numbers))), None)
+        match = next(
+            (candidate for candidate in candidates if all(map(float.__ge__, candidate, numbers, strict=False))), None
+        )
         if match is None:
             return False
         candidates.remove(match)

@@ -8,19 +8,17 @@ from collections.abc import AsyncIterator, Collection, Coroutine, Iterable
 from contextlib import asynccontextmanager
 from functools import partial
 from itertools import count
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.check.process.worker_run import Run, perform_run_on_worker
-
-T = TypeVar("T")
 
 POLL_S = 0.05
 
 _RUNS = count(1)
 
 
-async def gather_or_cancel_on_error(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def gather_or_cancel_on_error[T](works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run coroutines concurrently. If one fails, cancel the others and then raise its error."""
     tasks = [asyncio.create_task(work) for work in works]
     try:
@@ -48,7 +46,7 @@ class ProgramEngine:
 
     slots: int | None = None
 
-    async def perform(self, run: Run[T]) -> T:
+    async def perform[T](self, run: Run[T]) -> T:
         """Perform a run with a new value for `{run}`, and return its result."""
         return await run(_next_run_id())
 
@@ -58,7 +56,7 @@ class _DaskEngine(ProgramEngine):
         self._cluster = cluster
         self.slots = cluster.threads
 
-    async def perform(self, run: Run[T]) -> T:
+    async def perform[T](self, run: Run[T]) -> T:
         # As arguments of the task, Dask would search tuples and lists for further tasks.
         future = self._cluster.client.submit(partial(perform_run_on_worker, run), _next_run_id(), pure=False)
         try:

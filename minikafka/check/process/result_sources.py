@@ -125,7 +125,7 @@ class HttpReceiver(GatedSink):
             body = (await read_body(request, _LIMITS)).decode(errors="replace")
         except HttpError as error:
             return self._refuse(error)
-        except (ConnectionError, asyncio.IncompleteReadError):
+        except ConnectionError, asyncio.IncompleteReadError:
             return web.Response(status=400)  # the program was killed
         key = f"{request.method} {request.path_qs}"
         sent = {}

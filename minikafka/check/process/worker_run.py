@@ -15,20 +15,18 @@ from base64 import b64decode, b64encode
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.harness.child_process import ChildProcess, call_when_stdin_closes
 from minikafka.system import describe_exit_code, install_signal_handlers, interrupting_signals
 
-T = TypeVar("T")
-
-Run: TypeAlias = Callable[[str], Coroutine[Any, Any, T]]
+type Run[T] = Callable[[str], Coroutine[Any, Any, T]]
 """Takes the value of `{run}`. It must be a function of a module, or a `partial` of one."""
 
 
-def perform_run_on_worker(run: Run[T], run_id: str) -> T | CheckImpossible | TopicsMissing:
+def perform_run_on_worker[T](run: Run[T], run_id: str) -> T | CheckImpossible | TopicsMissing:
     """Return the result of a run, or an error that the check expects, which Dask would log as a failure.
 
     Dask repeats the task of a dead worker with the same arguments, so each attempt extends `run_id` with its time.
@@ -36,7 +34,7 @@ def perform_run_on_worker(run: Run[T], run_id: str) -> T | CheckImpossible | Top
     return asyncio.run(_perform_in_child_process(run, f"{run_id}{wall_ms() % 1_000_000:06}"))
 
 
-async def _perform_in_child_process(run: Run[T], run_id: str) -> T | CheckImpossible | TopicsMissing:
+async def _perform_in_child_process[T](run: Run[T], run_id: str) -> T | CheckImpossible | TopicsMissing:
     lines: list[str] = []
 
     def on_output_line(_: int, line: str) -> None:
@@ -66,7 +64,7 @@ def _decode(line: bytes) -> Any:
     return pickle.loads(b64decode(line))
 
 
-async def _run_until_interrupted(run: Run[T], run_id: str) -> T | CheckImpossible | TopicsMissing:
+async def _run_until_interrupted[T](run: Run[T], run_id: str) -> T | CheckImpossible | TopicsMissing:
     task = asyncio.create_task(run(run_id))
     loop = asyncio.get_running_loop()
     cancelled = asyncio.Event()

@@ -7,7 +7,6 @@ from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import replace
 from importlib.util import find_spec
-from typing import TypeVar
 
 import msgspec
 from msgspec import structs
@@ -29,8 +28,6 @@ from minikafka.core.base.extras import install_instruction
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
-
-T = TypeVar("T")
 
 TRIAL = "minikafka.check.simulated.application_trial"
 CLIENTS = "aiokafka"
@@ -148,7 +145,9 @@ class ApplicationCheck:
 
         return run_seeds_on_dask(job, seeds, self._options.scheduler)
 
-    def _run_without_faults(self, function: str, seeds: Sequence[int], result_type: type[T], **more: object) -> list[T]:
+    def _run_without_faults[T](
+        self, function: str, seeds: Sequence[int], result_type: type[T], **more: object
+    ) -> list[T]:
         """Run the application without faults; return the data of the reports."""
         reports = sorted(self._run_seeds_in_workers(function, seeds, **more), key=lambda report: report.seed)
         for report in reports:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import click
 
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
-F = TypeVar("F", bound=Callable[..., Any])
 
 CONTEXT_SETTINGS: dict[str, Any] = {
     "help_option_names": ["-h", "--help"],
@@ -43,12 +42,12 @@ class Argument(_CompletesFiles, click.Argument):
         self.help = help
 
 
-def option(*names: str, **attributes: Any) -> Callable[[F], F]:
+def option[F: Callable[..., Any]](*names: str, **attributes: Any) -> Callable[[F], F]:
     """Return a decorator that adds an `Option` to a command."""
     return click.option(*names, cls=Option, **attributes)
 
 
-def argument(name: str, **attributes: Any) -> Callable[[F], F]:
+def argument[F: Callable[..., Any]](name: str, **attributes: Any) -> Callable[[F], F]:
     """Return a decorator that adds an `Argument` to a command."""
     # Early releases of click 8.1 forget `cls` if a decorator of theirs is used again.
     return lambda command: click.argument(name, cls=Argument, **attributes)(command)  # noqa: PLW0108

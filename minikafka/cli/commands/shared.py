@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import wraps
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.cli.arguments.declaring import argument, option
 from minikafka.cli.arguments.numbers import Timeout
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 HTTP_SECONDS = 60.0
 
@@ -37,7 +35,7 @@ scheduler_option = option(
 )
 
 
-def timeout_option(default_s: float) -> Callable[[F], F]:
+def timeout_option[F: Callable[..., Any]](default_s: float) -> Callable[[F], F]:
     """Return a decorator that adds `--timeout` to a command."""
     text = "Fail if the cluster does not respond within this many seconds."
     return option("--timeout", "timeout_s", type=Timeout(0.001), default=default_s, metavar="SECONDS", help=text)

@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import closing
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.cli.data.missed_notes import mention_missed_records
 from minikafka.cli.data.positions import (
@@ -44,8 +44,6 @@ from minikafka.core.base.words import escape_control_characters
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
-T = TypeVar("T")
-
 _OFFSETS_TOPIC = "__consumer_offsets"
 _GUESS_SECONDS = 2.0
 """The time limit at an address that may belong to another program."""
@@ -60,11 +58,11 @@ class _BlockingGroupSource:
         self._admin = clients.admin
         self._loop = asyncio.get_running_loop()
 
-    async def run_reader_in_thread(self, function: Callable[[_BlockingGroupSource], T]) -> T:
+    async def run_reader_in_thread[T](self, function: Callable[[_BlockingGroupSource], T]) -> T:
         """Return the result of a function that reads from this source."""
         return await self._loop.run_in_executor(None, function, self)
 
-    def _run_in_loop(self, request: Coroutine[Any, Any, T]) -> T:
+    def _run_in_loop[T](self, request: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(request, self._loop).result()
 
     def send_request(self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None) -> Any:

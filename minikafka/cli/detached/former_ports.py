@@ -90,7 +90,7 @@ class FormerPorts:
         try:
             port = self._ports[line][index]
             sockets = bind_sockets(host, port)
-        except (LookupError, OSError, UnicodeError):
+        except LookupError, OSError, UnicodeError:
             return 0
         self._reservations += sockets
         if not IS_LINUX:  # only Linux lets a server listen on a reserved port; see `ReservedPorts`

@@ -16,7 +16,7 @@ from collections import deque
 from collections.abc import Callable, Collection, Coroutine, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, ConnectionLost, NoResponse, RequestNotSent
 from minikafka.cluster.remote.surveyed_cluster import LOOKUPS, SurveyedCluster
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity
     from minikafka.cluster.client.connection import ClientConnection
 
-T = TypeVar("T")
 
 _HEAD_START_S = 0.5
 """How long a broker has before the next one is asked, too."""
@@ -109,7 +108,7 @@ class FailoverCluster(SurveyedCluster):
             return self._bootstrap[_FIRST_BOOTSTRAP_ID - broker_id]
         return super()._address(broker_id)
 
-    async def _while_listed(self, broker_id: int, step: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    async def _while_listed[T](self, broker_id: int, step: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Return the result of a step; raise `ConnectionLost` once its broker has been fenced."""
         finished: asyncio.Queue[asyncio.Task[T]] = asyncio.Queue(2)
         tasks: list[asyncio.Task[T]] = [
@@ -157,7 +156,7 @@ class FailoverCluster(SurveyedCluster):
                 self._connections[broker_id] = self._connections.pop(first)
         return await super()._connection(broker_id)
 
-    async def _first_to_succeed(
+    async def _first_to_succeed[T](
         self, step: Callable[[int], Coroutine[Any, Any, T]], preferred: int | None
     ) -> tuple[int, T]:
         """Return the first broker for which a step succeeds, and the result."""
@@ -182,7 +181,7 @@ class FailoverCluster(SurveyedCluster):
             return await _race(try_broker, known)
 
 
-async def _race(step: Callable[[int], Coroutine[Any, Any, T]], brokers: Sequence[int]) -> tuple[int, T]:
+async def _race[T](step: Callable[[int], Coroutine[Any, Any, T]], brokers: Sequence[int]) -> tuple[int, T]:
     """Start the step for one broker after another, and return the first result with its broker."""
     waiting = deque(brokers)
     running: dict[asyncio.Task[T], int] = {}

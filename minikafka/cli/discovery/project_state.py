@@ -166,7 +166,7 @@ class ProjectState:
         """Return the cluster that has become ready, even if it was killed since."""
         try:
             cluster = msgspec.json.decode(self.record.read_bytes(), type=RecordedCluster)
-        except (OSError, msgspec.DecodeError):
+        except OSError, msgspec.DecodeError:
             return None
         if not cluster.directory and self.is_cluster_running():
             import psutil

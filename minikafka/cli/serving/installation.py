@@ -89,4 +89,6 @@ class _KeptModules:
 
     def find_spec(self, name: str, path: object, target: object = None) -> ModuleSpec | None:
         loader = self._loaders.get(name)
-        return None if loader is None else spec_from_file_location(name, loader.path, loader=loader)
+        if loader is None:
+            return None
+        return spec_from_file_location(name, loader.path, loader=loader)  # type: ignore[arg-type]  # the stubs still ask for load_module

@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, TextIO, TypeVar
+from typing import TYPE_CHECKING, TextIO
 
 from minikafka.cli.terminal.failures import suppress_closed_pipe
 from minikafka.cli.terminal.text import (
@@ -26,7 +26,6 @@ from minikafka.core.base.words import escape_control_characters
 if TYPE_CHECKING:
     from rich.progress import Progress
 
-T = TypeVar("T")
 _BAR_WIDTH = 16
 
 
@@ -92,7 +91,7 @@ def print_aligned_columns(columns: Sequence[str], rows: Iterable[Sequence[str]],
         return
     lines = [[escape_control_characters(cell) for cell in row] for row in (columns, *rows)]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
-    show_lines("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
+    show_lines("  ".join(map(str.ljust, line, widths, strict=False)).rstrip() for line in lines)
 
 
 def show_table(title: str | None, columns: Sequence[str], rows: Iterable[Sequence[str]], *, keys: int = 1) -> None:
@@ -149,7 +148,7 @@ def progress_bar(*, counts_steps: bool = True) -> Progress:
     )
 
 
-def iterate_with_progress_bar(items: Iterable[T], total: int, title: Callable[[], str]) -> Iterator[T]:
+def iterate_with_progress_bar[T](items: Iterable[T], total: int, title: Callable[[], str]) -> Iterator[T]:
     """Yield the items; on a terminal, show a progress bar with the current title."""
     if not sys.stderr.isatty():
         yield from items

@@ -46,7 +46,7 @@ def run_until_signal(
     received: list[int] = []
     try:
         return asyncio.run(_run_with_signal_handlers(work, received, exit_on_second_signal=exit_on_second_signal))
-    except (asyncio.CancelledError, KeyboardInterrupt):
+    except asyncio.CancelledError, KeyboardInterrupt:
         return 0 if is_complete() else 128 + next(iter(received), signal.SIGINT)
 
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias
 from uuid import UUID
 
 from minikafka.cluster.client.errors import RETRY_S, ConnectionLost, is_retriable_error, raise_for_error_code
@@ -20,8 +20,6 @@ from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.wire.shapes import Shape, create_topics_entry, field_or_default, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 from minikafka.unpatched import asyncio
-
-T = TypeVar("T")
 
 SendRequest: TypeAlias = Callable[[int | None, ApiKey, Shape, int | None], Awaitable[Any]]
 """Takes a broker (None for one that reaches the controller), an API, a request, and the newest
@@ -66,7 +64,7 @@ class AdminClient:
         self._timeout_ms = timeout_ms
         self._retry_s = retry_s
 
-    async def call_with_retries(self, step: Callable[[], Awaitable[T]], also_retry_on: ErrorCode | None = None) -> T:
+    async def call_with_retries[T](self, step: Callable[[], Awaitable[T]], also_retry_on: ErrorCode | None = None) -> T:
         """Return the result of a step; repeat it after a temporary error, or after `also_retry_on`."""
         loop = asyncio.get_running_loop()
         deadline = loop.time() + self._retry_s

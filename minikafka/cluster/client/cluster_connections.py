@@ -401,7 +401,7 @@ class TopicLeaders:
         while not self.is_cached:
             try:
                 await self.refresh()
-            except (ConnectionLost, KafkaError):
+            except ConnectionLost, KafkaError:
                 await backoff.wait()
 
     def topic_id(self, name: str) -> uuid.UUID:

@@ -212,7 +212,7 @@ class ClientConnection:
         """Send a request without waiting."""
         self._correlation_id = (self._correlation_id + 1) & 0x7FFFFFFF
         buffers = encode_request(key, version, self._correlation_id, self._client_id, request)
-        # In CPython 3.12 and 3.13 `writelines` fails on a closing transport. Reading reports it.
+        # `writelines` can fail or warn on a closing transport. Reading reports it.
         if not self.is_closed:
             self.stream.writelines(buffers)
         if key != ApiKey.PRODUCE or request.acks != 0:

@@ -149,7 +149,7 @@ class RemoteConsumer:
             width *= 2
         return end
 
-    async def fetch(self, *, stop_at_end: bool) -> AsyncGenerator[tuple[TopicPartition, list[DecodedRecord]], None]:
+    async def fetch(self, *, stop_at_end: bool) -> AsyncGenerator[tuple[TopicPartition, list[DecodedRecord]]]:
         """Yield each fetched partition with its records; the list is empty if the fetch had none.
 
         Args:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.unpatched import asyncio
@@ -11,7 +11,6 @@ from minikafka.unpatched import asyncio
 if TYPE_CHECKING:
     from random import Random
 
-T = TypeVar("T")
 
 RETRIES = 30
 RETRY_S = 0.1
@@ -54,7 +53,7 @@ def is_retriable_error(error: Exception) -> bool:
     return error.code in RETRIABLE if isinstance(error, KafkaError) else isinstance(error, ConnectionLost)
 
 
-async def with_retries(
+async def with_retries[T](
     step: Callable[[], Awaitable[T]], *, never_retry_on: ErrorCode | None = None, retries: int = RETRIES
 ) -> T:
     """Return the result of a step; repeat it after a temporary error, up to `retries` times.

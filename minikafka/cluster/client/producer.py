@@ -12,7 +12,6 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TypeVar
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders
@@ -35,8 +34,6 @@ from minikafka.core.wire.produce import ProducePartition, ProduceRequest, Produc
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.unpatched import asyncio
-
-T = TypeVar("T")
 
 # Later versions name topics by id (KIP-516); zstd needs 7, headers 3.
 _VERSION_MAX = 12
@@ -186,7 +183,7 @@ class RemoteProducer:
                     self._id_and_epoch = _NO_PRODUCER
             return self._id_and_epoch
 
-    async def _retry(self, step: Callable[[], Awaitable[T]], seconds: float, also_on: ErrorCode | None = None) -> T:
+    async def _retry[T](self, step: Callable[[], Awaitable[T]], seconds: float, also_on: ErrorCode | None = None) -> T:
         return await AdminClient(self._cluster.send_admin_request, retry_s=seconds).call_with_retries(step, also_on)
 
     async def _find_leaders(self) -> None:

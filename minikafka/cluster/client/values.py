@@ -16,7 +16,7 @@ from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from functools import wraps
-from typing import Any, NamedTuple, TypeAlias, TypeVar, cast
+from typing import Any, NamedTuple, TypeAlias, cast
 
 import msgspec
 
@@ -32,7 +32,6 @@ _M = 0x5BD1E995
 _R = 24
 _FNV_OFFSET = 0x811C9DC5
 _FNV_PRIME = 0x01000193
-F = TypeVar("F", bound=Callable[..., Any])
 
 _MASK = 0xFFFFFFFF
 
@@ -57,7 +56,7 @@ class _EncodedRecords(list[OutgoingRecord]):
     """Records that the caller's thread has encoded already."""
 
 
-def encoding_in_caller(produce: F, argument_name: str) -> F:
+def encoding_in_caller[F: Callable[..., Any]](produce: F, argument_name: str) -> F:
     """Return a blocking `produce` method that encodes its values before it passes them to the brokers' thread.
 
     Generators, query sets and the serializers of models are code of the application.

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.requests.request_journal import ClientTraffic
@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
     from minikafka.broker.requests.request_log import RequestLog
 
-T = TypeVar("T")
 
 IS_RANDOM_FAULT = ContextVar("is_random_fault", default=False)
 """True in the tasks of `Simulation.chaos`, whose faults may come after the last request."""

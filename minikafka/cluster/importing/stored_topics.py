@@ -54,7 +54,7 @@ def stored_topics(log_directory: Path) -> dict[str, StoredTopic] | None:
         return None
     try:
         return _replay_topic_records(_read_metadata_records(directory))
-    except (KafkaError, BrokerBug, FrameError, DecodeError, struct.error, ValueError, IndexError):
+    except KafkaError, BrokerBug, FrameError, DecodeError, struct.error, ValueError, IndexError:
         return None
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine, Mapping
 from contextlib import suppress
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
@@ -44,7 +44,6 @@ if TYPE_CHECKING:
     from minikafka.cluster.listeners.secure_listener import SecureListener
     from minikafka.core.metadata.image import MetadataImage
 
-T = TypeVar("T")
 
 LOG_MEMORY_MAX_BYTES = 128 << 20
 """The default of log.memory.max.bytes for a broker with a data directory."""
@@ -237,7 +236,7 @@ class Node:
         assert self._dispatcher is not None, "the node was not started"
         return self._dispatcher
 
-    async def run_in_broker_context(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def run_in_broker_context[T](self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine in this broker's context and return its result.
 
         Cancellation: cancels the coroutine.

@@ -15,11 +15,10 @@ from __future__ import annotations
 
 import gc
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from itertools import chain, compress
-from operator import call, methodcaller
+from operator import methodcaller
 from typing import Any
 
 from minikafka.cluster.runtime.seed_and_clock import monotonic_s
@@ -44,10 +43,6 @@ BLOCKED_MAIN_THREAD_S = 30.0
 _BLOCKS_PER_FULL_COLLECTION_OBJECTS = 500_000
 """Both numbers of objects grow with a heap of more memory blocks, so that collecting takes linear time."""
 
-_OLDEST = 2
-_IS_INCREMENTAL = (3, 14, 0) <= sys.version_info < (3, 14, 5)
-"""In these releases, each automatic collection also takes an unknown part of the old objects."""
-
 _HELD: list[object] = []
 
 
@@ -70,11 +65,9 @@ class _Phases(unpatched_stdlib_attribute("_thread", "_local")):  # type: ignore[
     start = property(methodcaller("on_start"))
     stop = property(methodcaller("on_stop"))
     on_stop: Callable[[], None] = _HELD.clear
-    may_freeze = _IS_INCREMENTAL
 
     def on_start(self) -> None:
         """Prepare a collection in one of our threads. Any other thread gets here only once."""
-        self.on_stop = _HELD.clear
         if not is_own_thread():
             self.let_this_thread_collect()
         elif _hold_objects not in _CALLBACKS:
@@ -82,7 +75,6 @@ class _Phases(unpatched_stdlib_attribute("_thread", "_local")):  # type: ignore[
 
     def let_this_thread_collect(self) -> None:
         self.on_start = bool  # type: ignore[assignment, method-assign]  # any built-in function without an effect
-        self.on_stop = _HELD.clear
 
 
 class _PostponedCollections:
@@ -117,7 +109,7 @@ class _PostponedCollections:
             self._measure_heap()  # only once, because later garbage would postpone its own collection
         if self._has_spared(FULL_COLLECTION_OBJECTS):
             self._collect_all_generations()
-        elif not _IS_INCREMENTAL:  # there, all survivors are old
+        else:
             _GC.collect(1)  # the survivors of the youngest generation have moved there
 
     def _collect_in_extra_thread(self) -> None:
@@ -140,31 +132,9 @@ def _hold_objects(phase: str, info: dict[str, int]) -> _CallWhenDropped | None:
         _CALLBACKS.remove(_hold_objects)
     if phase != "start" or _CALLBACK not in _CALLBACKS:  # the last cluster has closed just now
         return None
-    if _IS_INCREMENTAL:
-        steps = _steps_for_incremental_collection()
-    else:
-        _POSTPONED.add(_GC.get_count()[0])
-        steps = map(_GC.get_objects, range(info["generation"], -1, -1))
+    _POSTPONED.add(_GC.get_count()[0])
+    steps = map(_GC.get_objects, range(info["generation"], -1, -1))
     return _CallWhenDropped(partial(_HELD.extend, steps))
-
-
-def _steps_for_incremental_collection() -> Iterator[object]:
-    """Return an iterator that freezes all objects until the collection stops, because listing them is slow.
-
-    It does list them if the application has frozen objects, which `gc.unfreeze` would release too.
-    """
-    listing: Iterator[object] = map(_GC.get_objects, range(_OLDEST, -1, -1))
-    _PHASES.may_freeze = _PHASES.may_freeze and not _GC.get_freeze_count()  # counting many objects is slow as well
-    if not _PHASES.may_freeze:
-        _POSTPONED.add(_GC.get_count()[0])
-        return listing
-    # This collector lets young objects pile up beyond `get_count`, and freezing makes all of them old.
-    _POSTPONED.add(sum(map(len, map(_GC.get_objects, [0]))))
-    freezing: Iterator[object] = map(call, [_GC.freeze, partial(setattr, _PHASES, "on_stop", _GC.unfreeze)])
-    # The iterator checks again, because another thread can close the last cluster or freeze objects until then.
-    is_guarding = map(_CALLBACKS.__contains__, [_CALLBACK])
-    freeze_count = compress(map(call, [_GC.get_freeze_count]), is_guarding)
-    return chain.from_iterable(map({0: freezing}.get, freeze_count, [listing]))
 
 
 _PHASES = _Phases()

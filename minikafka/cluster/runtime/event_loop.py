@@ -21,7 +21,7 @@ from minikafka.unpatched.functions import with_globals
 from minikafka.unpatched.sockets import socket
 
 _METHODS_THAT_USE_SOCKET = ("_make_self_pipe", "_connect_sock", "_ensure_resolved", "getaddrinfo")
-"""These are the same in Python 3.11 to 3.15. `listening.create_server` does the same for servers."""
+"""`listening.create_server` does the same for servers."""
 
 
 class UnpatchedEventLoop(SystemLoop):

@@ -11,7 +11,7 @@ import contextlib
 import warnings
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
-from typing import Any, Generic, ParamSpec, TypeVar
+from typing import Any
 
 from minikafka.cluster.runtime.event_loop import UnpatchedEventLoop
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s
@@ -22,9 +22,6 @@ from minikafka.system import stack_of_thread
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.debuggers import keep_running_at_breakpoints
 from minikafka.unpatched.files import os
-
-T = TypeVar("T")
-P = ParamSpec("P")
 
 CLOSE_S = 30.0
 """How long `close` waits for the thread."""
@@ -50,7 +47,7 @@ def warn_caller(message: str) -> None:
         postponed.append(message)
 
 
-class _Call(Generic[T]):
+class _Call[T]:
     """A coroutine that runs on the loop while another thread waits for it."""
 
     __slots__ = ("_coroutine", "_task", "done", "warnings")
@@ -172,7 +169,7 @@ class LoopThread:
         if loop is not None:
             SHARED_PROCESS.release(loop)
 
-    def run(self, coroutine: Coroutine[None, None, T]) -> T:
+    def run[T](self, coroutine: Coroutine[None, None, T]) -> T:
         """Run a coroutine on the loop and return its result."""
         call = _Call(coroutine)
         self._calls[call] = None
@@ -192,7 +189,7 @@ class LoopThread:
             warnings.warn(message, stacklevel=1)
         return call.result()
 
-    async def run_from_other_loop(self, coroutine: Coroutine[None, None, T]) -> T:
+    async def run_from_other_loop[T](self, coroutine: Coroutine[None, None, T]) -> T:
         """Run a coroutine on this loop while the caller's own loop continues.
 
         Cancellation: cancels the coroutine.
@@ -227,7 +224,7 @@ class LoopThread:
             return False
         return answered.wait(seconds)
 
-    def call(self, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
+    def call[**P, T](self, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function on the loop and return its result."""
 
         async def timed_call() -> T:

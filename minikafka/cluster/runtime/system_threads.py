@@ -18,12 +18,10 @@ from contextvars import ContextVar
 from functools import cache, partial
 from importlib import import_module
 from types import FrameType
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.debuggers import keep_running_at_breakpoints
-
-T = TypeVar("T")
 
 _TURN_S = 0.001
 """A greenlet that waits for a thread blocks the other greenlets for so long at a time."""
@@ -248,7 +246,7 @@ class MainThreadCall:
         return False  # a pending call returns 0 if it has succeeded
 
 
-def call_in_thread(loop: asyncio.AbstractEventLoop, function: Callable[..., T], *args: Any) -> asyncio.Future[T]:
+def call_in_thread[T](loop: asyncio.AbstractEventLoop, function: Callable[..., T], *args: Any) -> asyncio.Future[T]:
     """Call a function in a new thread, for which the end of the loop does not wait."""
     future = loop.create_future()
 

@@ -53,7 +53,7 @@ def describe_last_records(source: LogSource, topic: str) -> list[str]:
                 found, left_bytes = _read_backwards(source, TopicPartition(topic, number), offsets, left_bytes)
                 records += found
                 searched += 1
-    except (KafkaError, ConnectionLost):
+    except KafkaError, ConnectionLost:
         return []  # the summary shows what is wrong with the topic
     newest = sorted(records, key=lambda record: record.timestamp_ms)[-RECORDS_MAX:]
     if not newest:

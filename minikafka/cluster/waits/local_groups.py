@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from copy import copy
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.broker import Broker
@@ -28,8 +28,6 @@ from minikafka.core.wire.versions import SERVED, ApiKey
 
 if TYPE_CHECKING:
     from minikafka.core.groups.group_coordinator import GroupCoordinator
-
-T = TypeVar("T")
 
 
 class LocalGroups:
@@ -100,7 +98,7 @@ class _Reader(NamedTuple):
 
     coordinator: GroupCoordinator
 
-    def run_read_operation(self, query: Callable[[GroupCoordinator], T]) -> T:
+    def run_read_operation[T](self, query: Callable[[GroupCoordinator], T]) -> T:
         return query(self.coordinator)
 
 

@@ -9,19 +9,16 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import wraps
 from types import FunctionType
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.core.base.plain_values import to_plain_argument
 from minikafka.core.base.words import format_list
-
-C = TypeVar("C", bound=Callable[..., Any])
-S = TypeVar("S", bound=str)
 
 # The value from `inspect`, whose import would delay the start of each cluster.
 _CO_COROUTINE = 0x80
 
 
-def require_one_of(name: str, value: object, options: Sequence[S]) -> S:
+def require_one_of[S: str](name: str, value: object, options: Sequence[S]) -> S:
     """Return the option that is given, in any letter case and with `_` for `-`.
 
     Raises:
@@ -45,7 +42,7 @@ def _normalize_option(text: str) -> str:
     return text.strip().lower().replace("_", "-")
 
 
-def with_argument_type_checks(target: C) -> C:
+def with_argument_type_checks[C: Callable[..., Any]](target: C) -> C:
     """Make a function, or all public methods of a class, raise TypeError for wrong types.
 
     The annotations define the types. Those that `_TYPES` does not list are not checked.

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from minikafka.core.base.errors import BrokerBug
 
-T = TypeVar("T")
 
-
-def run_without_suspending(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_without_suspending[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Return the result of a coroutine that awaits nothing of an event loop."""
     __tracebackhide__ = True  # pytest shows the caller instead
     try:

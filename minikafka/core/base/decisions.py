@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Literal
 
 from msgspec import Struct
 
@@ -11,8 +11,6 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.event_reasons import BrokerReason
 from minikafka.core.base.events import Event
 from minikafka.core.base.ids import BrokerId, ProducerId
-
-T = TypeVar("T")
 
 
 class Moment(Struct, frozen=True):
@@ -38,7 +36,7 @@ class Cause(Struct, frozen=True):
 REQUESTED = Cause("request")
 
 
-class Decision(Struct, Generic[T], frozen=True):
+class Decision[T](Struct, frozen=True):
     """Records to append in one batch, and the result that is valid after they are committed.
 
     Without records nothing changes, and the result is valid at once. By default the caller

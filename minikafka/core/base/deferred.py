@@ -7,15 +7,11 @@ to Produce and Fetch must leave in the same turn in which their condition become
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from minikafka.core.base.errors import BrokerBug, KafkaError
 
-T = TypeVar("T")
-U = TypeVar("U")
 
-
-class Deferred(Generic[T]):
+class Deferred[T]:
     """One value or one error, and at most one listener."""
 
     __slots__ = ("_error", "_listener", "_value", "done")
@@ -61,7 +57,7 @@ class Deferred(Generic[T]):
         return self._value  # type: ignore[return-value]  # set together with `done`
 
 
-def map_deferred(
+def map_deferred[T, U](
     deferred: Deferred[T], convert: Callable[[T], U], convert_error: Callable[[KafkaError], U] | None = None
 ) -> Deferred[U]:
     """Return the result of `convert` for the value of `deferred`, deferred as well.

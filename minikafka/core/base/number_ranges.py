@@ -46,7 +46,7 @@ class NumberRanges:
         return self._count
 
     def __iter__(self) -> Iterator[range]:
-        return map(range, self._starts, self._ends)
+        return map(range, self._starts, self._ends, strict=True)
 
     @property
     def end(self) -> int:

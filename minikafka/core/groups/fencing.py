@@ -7,7 +7,6 @@ GroupMetadataManager, and their timeouts. KIP-848, KIP-932, KIP-1071.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode
@@ -18,10 +17,8 @@ from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMe
 from minikafka.core.groups.state.group_table import GroupTable, HeartbeatGroup
 from minikafka.core.groups.state.modern_group import ModernMember
 
-A = TypeVar("A")
 
-
-def fence_members(
+def fence_members[A](
     table: GroupTable,
     group: HeartbeatGroup,
     member_ids: Sequence[str],

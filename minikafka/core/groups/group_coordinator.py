@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from copy import copy
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -68,7 +68,6 @@ from minikafka.core.groups.state.streams_group import StreamsGroup
 if TYPE_CHECKING:
     from minikafka.core.groups.streams.streams_commands import MemberCommand, StreamsHeartbeat, StreamsHeartbeatAnswer
 
-T = TypeVar("T")
 
 _CLEANUP = ("cleanup",)
 # The first parts of the names of timers.
@@ -335,7 +334,7 @@ class GroupCoordinator:
             decision = membership.leave_group(self._table, command, now)
         return self._notify_command_observer(command, now, decision)
 
-    def _notify_command_observer(self, command: MemberCommand, now: Moment, decision: Decision[T]) -> Decision[T]:
+    def _notify_command_observer[T](self, command: MemberCommand, now: Moment, decision: Decision[T]) -> Decision[T]:
         """Report an accepted command to the observer, and pass its decision through."""
         if self.on_command is not None:
             self.on_command(command, now)

@@ -62,7 +62,7 @@ def read_clean_shutdown(storage: Storage) -> CleanShutdown | None:
     """Return the record of the last shutdown; None if it was not clean or is not readable."""
     try:
         record = msgspec.json.decode(read_whole_file(storage, _FILE), type=CleanShutdown)
-    except (msgspec.MsgspecError, UnicodeDecodeError):
+    except msgspec.MsgspecError, UnicodeDecodeError:
         return None
     is_whole = record.checksum in (None, _checksum(record.broker_epoch, record.logs))
     return record if record.version == _VERSION and is_whole else None

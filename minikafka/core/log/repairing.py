@@ -12,7 +12,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import chain, islice, takewhile
-from typing import TypeVar
 
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.ids import LeaderEpoch, Offset
@@ -35,8 +34,6 @@ from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
 
 logger = BrokerLogger(__name__)
-
-T = TypeVar("T")
 
 
 class RepairableLog(ReadableLog):
@@ -145,7 +142,7 @@ class RepairableLog(ReadableLog):
         self._segments.active.set_roll_deadline(self.config.max_segment_ms)
         self._schedule_recovery_point()
 
-    def _retry_after_repair(self, action: Callable[[], T]) -> T:
+    def _retry_after_repair[T](self, action: Callable[[], T]) -> T:
         """Run an action that reads files; repair each damaged file, and run the action again."""
         for _ in range(len(self._segments)):
             try:

@@ -6,7 +6,6 @@ Counterpart: org.apache.kafka.controller.AclControlManager, and the checks of ka
 from __future__ import annotations
 
 from enum import IntEnum
-from typing import TypeVar
 
 from msgspec import Struct
 
@@ -23,8 +22,6 @@ CHANGES_MAX = 10_000
 
 _RANGES_FROM_LEVEL = 32
 """The level of metadata.version from which hosts can be ranges of addresses."""
-
-E = TypeVar("E", bound=IntEnum)
 
 
 class AclDeletion(Struct, frozen=True):
@@ -135,7 +132,7 @@ def describe_acls(image: MetadataImage, acl_filter: AclFilter) -> tuple[Acl, ...
     return tuple(sorted(acl for acl in image.acls or () if acl_filter.matches(acl)))
 
 
-def _enum_or_unknown(enum_class: type[E], code: int) -> E:
+def _enum_or_unknown[E: IntEnum](enum_class: type[E], code: int) -> E:
     """Return the member with this number; the first one, UNKNOWN, if there is none."""
     try:
         return enum_class(code)

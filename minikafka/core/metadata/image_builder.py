@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
 from msgspec.structs import asdict, astuple, replace
@@ -56,8 +56,6 @@ from minikafka.core.metadata.metadata_records import (
 if TYPE_CHECKING:
     from minikafka.core.security.acl import Acl
 
-K = TypeVar("K")
-V = TypeVar("V")
 
 # The fields of a partition, which both of its records have under the same names.
 _partition_fields = attrgetter(*PartitionImage.__struct_fields__)
@@ -301,12 +299,12 @@ class ImageBuilder:
         self.features = {**self.features, record.name: record.level}
 
 
-def _copy(mapping: Mapping[K, V]) -> dict[K, V]:
+def _copy[K, V](mapping: Mapping[K, V]) -> dict[K, V]:
     # After a deletion, `dict()` inserts each key again, whereas `copy` still copies one block.
     return mapping.copy() if isinstance(mapping, dict) else dict(mapping)
 
 
-def _set_config_or_quota(owners: dict[K, Mapping[str, V]], owner: K, name: str, value: V | None) -> None:
+def _set_config_or_quota[K, V](owners: dict[K, Mapping[str, V]], owner: K, name: str, value: V | None) -> None:
     """Set a config or a quota, or remove it if `value` is None; drop an owner without values."""
     values = dict(owners.get(owner, {}))
     if value is None:

@@ -7,7 +7,6 @@ write methods of org.apache.kafka.image.*, MetadataDelta.finishSnapshot. KIP-630
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TypeVar
 
 from msgspec.structs import asdict, astuple
 
@@ -29,9 +28,6 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
     listener_records,
 )
-
-K = TypeVar("K")
-V = TypeVar("V")
 
 
 def image_records(image: MetadataImage) -> list[MetadataRecord]:
@@ -108,6 +104,6 @@ def delta_between(old: MetadataImage, new: MetadataImage) -> MetadataDelta:
     )
 
 
-def _changed_keys(old: Mapping[K, V], new: Mapping[K, V]) -> list[K]:
+def _changed_keys[K, V](old: Mapping[K, V], new: Mapping[K, V]) -> list[K]:
     gone = [key for key in old if key not in new]
     return [key for key, value in new.items() if old.get(key) != value] + gone

@@ -7,13 +7,10 @@ org.apache.kafka.server.quota. KIP-13, KIP-55, KIP-546.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Generic, TypeAlias, TypeVar
+from typing import TypeAlias
 
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.quotas.quota_rate import Meter, Meters, QuotaRate, QuotaWindow, TokenBucket
-
-M = TypeVar("M", bound=Meter)
-
 
 QuotaKey: TypeAlias = tuple[str, str]
 """User and client id of the requests that share a limit; "" for any."""
@@ -75,7 +72,7 @@ class QuotaLimits:
         return None
 
 
-class ClientQuota(Generic[M]):
+class ClientQuota[M: Meter]:
     """The limits of one quota, and the usage of the clients.
 
     Args:

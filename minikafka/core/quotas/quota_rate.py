@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, ItemsView
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from msgspec import Struct
 
@@ -140,11 +140,7 @@ class Meter(Protocol):
         ...
 
 
-K = TypeVar("K", bound=Hashable)
-M = TypeVar("M", bound=Meter)
-
-
-class Meters(Generic[K, M]):
+class Meters[K: Hashable, M: Meter]:
     """Meters by client. Clients choose their ids freely, so idle meters are removed.
 
     Args:

@@ -19,7 +19,6 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -42,8 +41,6 @@ from minikafka.core.transactions.transaction_commands import (
     TransactionLimits,
 )
 from minikafka.core.transactions.transaction_records import TransactionRecord
-
-T = TypeVar("T")
 
 # Transactional ids that expire in one batch, and the pause before the next batch.
 _EXPIRED_MAX = 100
@@ -231,7 +228,7 @@ class TransactionCoordinator:
         after = metadata.complete_transaction(now.timestamp_ms)
         return self._begin_transition(markers.transactional_id, after, None)
 
-    def _begin_transition(
+    def _begin_transition[T](
         self, transactional_id: str, new_metadata: TransactionMetadata | None, answer: T
     ) -> Decision[T]:
         """Return the decision, and block other transitions until its write commits or fails."""
@@ -241,7 +238,7 @@ class TransactionCoordinator:
         on_commit = partial(self._clear_pending_transitions, (transactional_id,))
         return Decision((record,), answer, on_commit, replays=True)
 
-    def _begin_forced_abort(
+    def _begin_forced_abort[T](
         self, transactional_id: str, new_metadata: TransactionMetadata, answer: T, reason: TransactionReason
     ) -> Decision[T]:
         """Return the decision for an abort that the producer has not asked for, with its event."""

@@ -271,8 +271,7 @@ def _prepend_header(header: bytes, body: list[Buffer]) -> list[Buffer]:
         return [header + body[0]]
     body.insert(0, header)
     while not len(body[-1]):
-        # Some releases of CPython 3.12 and 3.13 never finish a write if its last buffer is
-        # empty.
+        # Some releases of CPython never finish a write if its last buffer is empty (gh-155888).
         body.pop()
     return body
 

@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
-from typing import Any, TypeVar
+from typing import Any
 from uuid import UUID
 
 from msgspec import Struct, structs
 
 from minikafka.core.base.errors import ErrorCode
-
-M = TypeVar("M")
 
 _MILLISECOND = timedelta(milliseconds=1)
 _WITHOUT_FIELDS = (int, str, type(None), bytes, UUID)
@@ -27,7 +25,7 @@ def field_names(message_class: Any) -> Iterable[str]:
     return names or getattr(message_class, "__dataclass_fields__", ())
 
 
-def replace_fields(message: M, **fields: object) -> M:
+def replace_fields[M](message: M, **fields: object) -> M:
     """Return a copy of a message in which some fields have other values."""
     if isinstance(message, Struct):
         return structs.replace(message, **fields)

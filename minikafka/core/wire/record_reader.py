@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable
-from typing import TypeVar
 from uuid import UUID
 
 from minikafka.core.base.ids import uuid_from_bytes
@@ -23,7 +22,6 @@ from minikafka.core.wire.primitives import (
 INT64 = struct.Struct(">q")
 _INT8 = struct.Struct(">b")
 _UUID_BYTES = 16
-T = TypeVar("T")
 
 
 class RecordReader:
@@ -118,7 +116,7 @@ class RecordReader:
         """Skip the tagged fields."""
         self._read_and_advance(skip_tagged_fields)
 
-    def _read_and_advance(self, read: Callable[[memoryview, int], tuple[T, int]]) -> T:
+    def _read_and_advance[T](self, read: Callable[[memoryview, int], tuple[T, int]]) -> T:
         value, self._position = read(self._view, self._position)
         if self._position > len(self._view):
             raise IndexError(self._position)

@@ -51,7 +51,7 @@ class SimilarProduceDecoder:
             return self._decode_whole(frame)
         try:
             size, position = read_uvarint(frame, layout.size)
-        except (IndexError, FrameError):
+        except IndexError, FrameError:
             return None
         end = position + size - 1
         if not size or len(frame) != end + _TAG_COUNTS or frame[-3] or frame[-2] or frame[-1]:

@@ -222,7 +222,7 @@ def _resolve_json_pointer(node: Any, pointer: str) -> Any:
         step = unquote(part).replace("~1", "/").replace("~0", "~")
         try:
             node = node[int(step)] if isinstance(node, list) else node[step]
-        except (KeyError, ValueError, IndexError, TypeError):
+        except KeyError, ValueError, IndexError, TypeError:
             return None
     return node
 

@@ -75,7 +75,7 @@ def parse_serialized_descriptor(text: str) -> ast.File | None:
         return _file_descriptor_to_ast(_file_descriptor_class().FromString(b64decode(text, validate=True)))
     except InvalidSchema:
         raise
-    except (DecodeError, ValueError):
+    except DecodeError, ValueError:
         return None
 
 

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
-T = TypeVar("T")
 _ESCAPES = dict(zip("\a\b\f\n\r\t\v\\'\"", "abfnrtv\\'\"", strict=True))
 # Surrogates stand for bytes that are not UTF-8.
 _SPECIAL = re.compile("[\x00-\x1f\\\\'\"\udc80-\udcff]")
@@ -53,7 +52,7 @@ def _format_types(elements: Sequence[Any]) -> list[str]:
     )
 
 
-def _format_declarations_of_class(
+def _format_declarations_of_class[T](
     declaration_class: type[T], format_one: Callable[[T], list[str]], elements: Sequence[Any]
 ) -> list[str]:
     """Return the lines of all declarations of one kind."""

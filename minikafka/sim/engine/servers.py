@@ -8,6 +8,7 @@ import errno
 import socket
 from asyncio import events
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 if TYPE_CHECKING:
@@ -66,7 +67,7 @@ class SimServer(events.AbstractServer):
         self._closed = False
         self._serving_forever: asyncio.Future[Any] | None = None
         self._waiters: list[asyncio.Future[Any]] = []
-        self._connections = 0
+        self._connections: dict[SimTransport, None] = {}
 
     def bind(self) -> None:
         """Reserve the port. Connections are refused until `start_serving`.
@@ -85,12 +86,12 @@ class SimServer(events.AbstractServer):
 
     def accept(self, transport: SimTransport) -> None:
         """Create a protocol for an incoming connection."""
-        self._connections += 1
-        transport.on_end = self._on_connection_closed
+        self._connections[transport] = None
+        transport.on_end = partial(self._on_connection_closed, transport)
         transport.attach_protocol(self._factory(), None)
 
-    def _on_connection_closed(self) -> None:
-        self._connections -= 1
+    def _on_connection_closed(self, transport: SimTransport) -> None:
+        self._connections.pop(transport, None)
         self._wake_waiters_if_closed()
 
     def _wake_waiters_if_closed(self) -> None:
@@ -113,6 +114,16 @@ class SimServer(events.AbstractServer):
         if self._serving_forever is not None and not self._serving_forever.done():
             self._serving_forever.cancel()
         self._wake_waiters_if_closed()
+
+    def close_clients(self) -> None:
+        """Close the connections that it has accepted."""
+        for transport in tuple(self._connections):
+            transport.close()
+
+    def abort_clients(self) -> None:
+        """Abort the connections that it has accepted."""
+        for transport in tuple(self._connections):
+            transport.abort()
 
     def is_serving(self) -> bool:
         """Return True between `start_serving` and `close`."""
@@ -144,17 +155,15 @@ class SimServer(events.AbstractServer):
             if self._closed:
                 self._incarnation.server_closings.append(error)
             self.close()
+            self.close_clients()
             await self.wait_closed()
             raise
         finally:
             self._serving_forever = None
 
     async def wait_closed(self) -> None:
-        """Wait until the server is closed and has no connections.
-
-        Returns at once if `close` was called before, as in Python 3.11.
-        """
-        if self._closed:
+        """Wait until the server is closed and has no connections."""
+        if self._closed and not self._connections:
             return
         waiter = self._loop.create_future()
         self._waiters.append(waiter)

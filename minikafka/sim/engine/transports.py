@@ -451,7 +451,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                     if not self._eof_seen:
                         self._close_with_error(build_connection_reset_error())
                     return
-        except (SystemExit, KeyboardInterrupt):
+        except SystemExit, KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001 - as asyncio's own transports do
             self._loop.call_exception_handler(

@@ -161,9 +161,9 @@ def _close_all_coroutines(incarnations: Sequence[Incarnation]) -> None:
         incarnation.alive = False
         for task in list(incarnation.tasks.values()):
             task._log_destroy_pending = False  # type: ignore[attr-defined]
-            if not task.done():
+            if not task.done() and (coroutine := task.get_coro()) is not None:
                 with contextlib.suppress(BaseException):
-                    task.get_coro().close()
+                    coroutine.close()
         incarnation.tasks = {}
         incarnation.main_task = None
         incarnation.cancelled_dead_tasks.clear()

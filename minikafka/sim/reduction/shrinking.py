@@ -8,7 +8,7 @@ from contextlib import closing
 from dataclasses import asdict, replace
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, NamedTuple, TypeAlias, TypeVar
+from typing import Any, NamedTuple
 
 from msgspec import structs
 
@@ -21,11 +21,8 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.system import join_shell_command
 
-T = TypeVar("T")
-
-FirstFailing: TypeAlias = Callable[[Sequence[Sequence[T]]], "int | None"]
+type FirstFailing[T] = Callable[[Sequence[Sequence[T]]], int | None]
 """Returns the index of the first list with which the run still fails, or None."""
-_T = TypeVar("_T")
 
 DEFAULT_BUDGET = Budget()
 
@@ -35,7 +32,7 @@ _OTHER_SEEDS = 2
 """How many seeds are tried for the last few faults, besides the run's own."""
 
 
-def minimize_failing_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def minimize_failing_items[T](items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Return a subset of `items` that still fails, and from which no item can be removed.
 
     Args:
@@ -45,7 +42,7 @@ def minimize_failing_items(items: Sequence[T], first_failing: FirstFailing[T]) -
     return _remove_unneeded_items(_bisect_needed_items(items, first_failing), first_failing)
 
 
-def _bisect_needed_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def _bisect_needed_items[T](items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Return the items that a failure needs, if it needs each of them in every case.
 
     The shortest failing tail begins with such an item. The search starts at the end, because
@@ -61,7 +58,7 @@ def _bisect_needed_items(items: Sequence[T], first_failing: FirstFailing[T]) -> 
     return needed
 
 
-def _shortest_failing_tail_length(items: Sequence[T], needed: Sequence[T], first_failing: FirstFailing[T]) -> int:
+def _shortest_failing_tail_length[T](items: Sequence[T], needed: Sequence[T], first_failing: FirstFailing[T]) -> int:
     """Return how many of the last items fail together with those that are needed."""
     passes = -1
     fails = len(items)
@@ -78,7 +75,7 @@ def _shortest_failing_tail_length(items: Sequence[T], needed: Sequence[T], first
     return fails
 
 
-def _remove_unneeded_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def _remove_unneeded_items[T](items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Remove smaller and smaller parts, until no single item can be removed."""
     parts = 2
     while len(items) > 1:
@@ -97,13 +94,13 @@ def _remove_unneeded_items(items: Sequence[T], first_failing: FirstFailing[T]) -
     return items
 
 
-def _split_into_chunks(items: Sequence[T], parts: int) -> list[Sequence[T]]:
+def _split_into_chunks[T](items: Sequence[T], parts: int) -> list[Sequence[T]]:
     """Cut a list into parts of nearly equal size, the last one first."""
     ends = [len(items) * part // parts for part in range(parts + 1)]
     return [items[start:end] for start, end in pairwise(ends)][::-1]
 
 
-def _items_without_chunk(chunks: Sequence[Sequence[T]], index: int) -> Sequence[T]:
+def _items_without_chunk[T](chunks: Sequence[Sequence[T]], index: int) -> Sequence[T]:
     """Return all items but those of one chunk, in their order."""
     kept = [chunk for number, chunk in enumerate(chunks) if number != index]
     return [item for chunk in reversed(kept) for item in chunk]
@@ -221,7 +218,7 @@ class _SmallestTestSearch:
             self._minimize_fault_groups([(fault,) for fault in self.best.faults], other_seeds=_OTHER_SEEDS)
             self._minimize_fault_groups([(fault,) for fault in _split_into_single_steps(self.best.faults)])
             self._adopt_first_failing(self.best.shortened(self.report.virtual_s))
-        except (Exhausted, KeyboardInterrupt):
+        except Exhausted, KeyboardInterrupt:
             return False
         return True
 

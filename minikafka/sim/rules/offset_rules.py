@@ -96,7 +96,7 @@ def assigned_partitions(assignment: bytes) -> Iterator[tuple[str, int]]:
             for _ in range(count):
                 yield topic, _INDEX.unpack_from(view, position)[0]
                 position += _INDEX.size
-    except (struct.error, IndexError, FrameError):
+    except struct.error, IndexError, FrameError:
         return
 
 

@@ -222,6 +222,6 @@ def parse_produce_acks(data: bytes, position: int, version: int) -> int | None:
         elif version >= _TRANSACTIONAL_FROM:
             position += 2 + max(_SHORT.unpack_from(data, position)[0], 0)
         acks: int = _SHORT.unpack_from(data, position)[0]
-    except (IndexError, error, FrameError):
+    except IndexError, error, FrameError:
         return None
     return acks

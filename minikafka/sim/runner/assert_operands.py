@@ -11,12 +11,10 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from inspect import isclass, ismodule, isroutine
 from types import FrameType
-from typing import TypeAlias, TypeVar
+from typing import TypeAlias
 
 from minikafka.sim.assert_values import error_with_values
 from minikafka.sim.runner.value_difference import describe_difference
-
-T = TypeVar("T")
 
 Operand: TypeAlias = tuple[int, str]
 """The number of an operand within its assert, and its source code."""
@@ -26,7 +24,7 @@ _REPR_CHARACTERS_MAX = 100
 _operands: dict[FrameType, dict[int, object]] = {}
 
 
-def keep(number: int, value: T) -> T:
+def keep[T](number: int, value: T) -> T:
     """Remember an operand of the caller's assert, and return it."""
     _operands.setdefault(sys._getframe(1), {})[number] = value  # noqa: SLF001
     return value

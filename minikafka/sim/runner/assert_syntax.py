@@ -22,7 +22,7 @@ _SYMBOLS: dict[type[ast.AST], str] = {
 
 def rewrite_asserts(module: ast.Module) -> ast.Module:
     """Return the module with its asserts replaced."""
-    module = _AssertReplacer().visit(module)
+    _AssertReplacer().visit(module)
     first = 0 if ast.get_docstring(module) is None else 1
     first += sum(isinstance(each, ast.ImportFrom) and each.module == "__future__" for each in module.body)
     module.body.insert(first, ast.Import([ast.alias(assert_operands.__name__, _ALIAS)]))

@@ -187,7 +187,7 @@ class DaskCluster:
                 with suppress(TimeoutError):
                     return future.result(RETURN_S)
                 self.raise_if_no_workers()
-        except (JobRefused, WorkerFailed):
+        except JobRefused, WorkerFailed:
             raise
         except Exception as error:
             where = f"a Dask worker cannot run the job: {type(error).__name__}: {error}"

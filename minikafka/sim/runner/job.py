@@ -143,7 +143,7 @@ class Report:
         return "ok" if self.ok else "violation:" + ",".join(self.violations)
 
     def format_versions(self) -> str:
-        """Return the versions in one line, e.g. `python 3.11.7, aiokafka 0.14.0`."""
+        """Return the versions in one line, e.g. `python 3.15.1, aiokafka 0.15.0`."""
         return ", ".join(f"{name} {number}" for name, number in self.versions.items())
 
     def as_dict(self) -> dict[str, Any]:

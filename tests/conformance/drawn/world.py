@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import random
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from tests.conformance.drawn.program import Step
 
 __all__ = ["World"]
-
-T = TypeVar("T")
 
 
 class World:
@@ -75,7 +73,7 @@ class World:
         """Return whether the next value is a wrong one."""
         return self.rng.random() < chance
 
-    def pick(self, values: Sequence[T]) -> T:
+    def pick[T](self, values: Sequence[T]) -> T:
         """Return one of several values."""
         return self.rng.choice(values)
 

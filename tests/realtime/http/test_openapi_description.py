@@ -113,7 +113,7 @@ def in_media(body: Any, content_type: str) -> dict[str, Any]:
     if content_type == "application/msgpack":
         try:
             return {"data": msgpack.packb(body), "headers": headers}
-        except (OverflowError, UnicodeEncodeError):
+        except OverflowError, UnicodeEncodeError:
             return {"data": b"\xc1", "headers": headers}
     return {"data": json.dumps(body).encode(), "headers": headers}
 

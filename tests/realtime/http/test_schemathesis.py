@@ -97,7 +97,7 @@ def prepared(library: Any) -> list[Any]:
     def pack(context: Any, value: Any) -> bytes:
         try:
             packed: bytes = msgpack.packb(value)
-        except (OverflowError, UnicodeEncodeError):
+        except OverflowError, UnicodeEncodeError:
             packed = b"\xc1"
         return packed
 

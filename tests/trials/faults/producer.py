@@ -95,7 +95,7 @@ class _PipelinedProducer:
         for sent, task in on_the_way:
             try:
                 offset = await task
-            except (KafkaError, TimeoutError):
+            except KafkaError, TimeoutError:
                 continue
             if self._draws.random() >= _LOST:
                 sent.offset = offset
@@ -126,7 +126,7 @@ async def pipelined_producer(simulation: Simulation, draws: Random) -> None:
         pipeline = _PipelinedProducer(simulation, client, await client.init_producer_id(), draws)
         for _ in range(draws.randint(3, 8)):
             await pipeline.send_batches_until_acknowledged()
-    except (KafkaError, TimeoutError):
+    except KafkaError, TimeoutError:
         return
 
 

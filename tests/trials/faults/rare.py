@@ -147,7 +147,7 @@ async def returned_replica(simulation: Simulation, draws: Random) -> None:
         network.partition(*pair)
         with contextlib.suppress(TimeoutError):
             await simulation.cluster.reassign(*name, list(state.replicas), timeout=draws.uniform(2.0, 4.0))
-    except (KafkaError, TimeoutError):
+    except KafkaError, TimeoutError:
         return  # another fault interferes
     finally:
         fault_state(simulation).alone.clear()
@@ -204,7 +204,7 @@ async def unclean_topic(simulation: Simulation, draws: Random) -> None:
         leader.crash("kill")
         simulation.network.reconnect(leader.host, other.host)
         await simulation.wait_until(lambda: cluster.leader(name, 0) == other.id, _WITHIN_S)
-    except (KafkaError, TimeoutError):
+    except KafkaError, TimeoutError:
         return  # another fault interferes
     finally:
         fault_state(simulation).alone.clear()

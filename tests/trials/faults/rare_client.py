@@ -76,7 +76,7 @@ async def _write_racing_transactions(simulation: Simulation, draws: Random, vers
             try:
                 await sending
                 producer.advance_sequence(late)
-            except (KafkaError, ConnectionLost):
+            except KafkaError, ConnectionLost:
                 producer.rewind_sequence_to(late)
     finally:
         await producer.close()
@@ -127,7 +127,7 @@ async def offset_reader(simulation: Simulation, draws: Random) -> None:
                 try:
                     async with asyncio.timeout(1.0):
                         await simulation.cluster.client().call(broker, key, _NAMED, request)
-                except (KafkaError, TimeoutError):
+                except KafkaError, TimeoutError:
                     continue
 
 

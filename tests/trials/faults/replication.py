@@ -263,7 +263,7 @@ async def remade_topic(simulation: Simulation, draws: Random) -> None:
         await cluster.client().produce(REMADE, 0, [b"new"] * draws.randint(1, 5), acks=1)
         await asyncio.sleep(draws.uniform(5, 10))
         await cluster.delete_topic(REMADE)
-    except (KafkaError, TimeoutError):
+    except KafkaError, TimeoutError:
         pass  # another fault interferes
     finally:
         if not broker.up:
@@ -289,7 +289,7 @@ async def brief_topic(simulation: Simulation, draws: Random) -> None:
             await cluster.client().produce(BRIEF, 0, [b"x"] * 3, acks=1)
             await asyncio.sleep(draws.uniform(0.2, 1.0))
         simulation.network.reconnect(f"b{leader}", other.host.name)
-    except (KafkaError, TimeoutError):
+    except KafkaError, TimeoutError:
         return
 
 

@@ -241,7 +241,7 @@ class ClientWorkload:
             while True:
                 try:
                     await consumer.end_offsets(partitions)
-                except (KafkaError, KeyError):  # as in `_poll_records`
+                except KafkaError, KeyError:  # as in `_poll_records`
                     await asyncio.sleep(WATCH_S)
                     continue
                 self._simulation.operations += 1
@@ -269,7 +269,7 @@ async def _start_with_retries(client: Any) -> None:
     while True:
         try:
             await client.start()
-        except (KafkaError, OSError):
+        except KafkaError, OSError:
             await asyncio.sleep(RETRY_S)
         else:
             return
@@ -281,7 +281,7 @@ async def close_consumer(consumer: Any) -> None:
 
     try:
         await consumer.stop()
-    except (KafkaError, KeyError):
+    except KafkaError, KeyError:
         await consumer._client.close()
 
 

@@ -296,7 +296,7 @@ class ConsumerProtocolClient(GroupClient):
         shape = {**self._heartbeat_fields(False), "member_epoch": epoch, "topic_partitions": None}
         try:
             await self._link.send_request(ApiKey.CONSUMER_GROUP_HEARTBEAT, shape)
-        except (ConnectionLost, KafkaError):
+        except ConnectionLost, KafkaError:
             return
 
     # --- reading ---------------------------------------------------------------------------
@@ -313,7 +313,7 @@ class ConsumerProtocolClient(GroupClient):
                     await self._commit_offsets(self._owned)
                     return
                 await self._poll_once()
-            except (ConnectionLost, KafkaError):
+            except ConnectionLost, KafkaError:
                 self._leaders.clear_cache()
                 await backoff.wait()
             else:
@@ -412,7 +412,7 @@ class ConsumerProtocolClient(GroupClient):
         }
         try:
             response = await self._link.send_request(ApiKey.OFFSET_COMMIT, shape, _NAMED)
-        except (ConnectionLost, KafkaError):
+        except ConnectionLost, KafkaError:
             for partition, offset in positions.items():
                 self._views.record_unconfirmed_commit(partition, offset)
             return False

@@ -376,7 +376,7 @@ class _AiokafkaMember:
             try:
                 await consumer.start()
                 await self._poll_loop(consumer, draws)
-            except (KafkaError, OSError, KeyError):
+            except KafkaError, OSError, KeyError:
                 # aiokafka 0.14 raises KeyError if a request times out on a closed connection.
                 await asyncio.sleep(RETRY_S)
             await self._leave_group(consumer)
@@ -454,7 +454,7 @@ class _AiokafkaMember:
         }
         try:
             await consumer.commit(offsets or None)
-        except (CommitFailedError, IllegalStateError):
+        except CommitFailedError, IllegalStateError:
             return  # the group has rebalanced without this member; the records are read again
 
 

@@ -53,7 +53,7 @@ class Heartbeats:
             try:
                 response = await self.link.send_request(self.key, self.shape(sends_all_fields))
                 code = ErrorCode(response.error_code)
-            except (ConnectionLost, KafkaError):
+            except ConnectionLost, KafkaError:
                 code = ErrorCode.COORDINATOR_NOT_AVAILABLE
             if code is ErrorCode.NONE:
                 sends_all_fields = False

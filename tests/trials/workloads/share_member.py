@@ -101,7 +101,7 @@ class ShareGroupClient(GroupClient):
                 shape = {"resources": [resource], "validate_only": False}
                 response = await self._cluster.request(chosen, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
                 raise_for_error_code(response.responses[0].error_code)
-            except (ConnectionLost, KafkaError):
+            except ConnectionLost, KafkaError:
                 await self._cluster.close()
             await backoff.wait()
 
@@ -126,7 +126,7 @@ class ShareGroupClient(GroupClient):
                 await self._close_session(session)
             shape = {**self._heartbeat_fields(False), "member_epoch": LEAVE_EPOCH}
             await self._link.send_request(ApiKey.SHARE_GROUP_HEARTBEAT, shape)
-        except (ConnectionLost, KafkaError):
+        except ConnectionLost, KafkaError:
             return
 
     # --- reading ---------------------------------------------------------------------------
@@ -141,7 +141,7 @@ class ShareGroupClient(GroupClient):
                 if not self._leaders.is_cached:
                     await self._leaders.refresh()
                 await self._poll_once()
-            except (ConnectionLost, KafkaError):
+            except ConnectionLost, KafkaError:
                 self._leaders.clear_cache()
                 await backoff.wait()
             else:

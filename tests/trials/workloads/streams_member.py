@@ -186,7 +186,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         self._sends_owned = False
         try:
             await self._link.send_request(self._HEARTBEAT, {**self._heartbeat_fields(False), "member_epoch": epoch})
-        except (ConnectionLost, KafkaError):
+        except ConnectionLost, KafkaError:
             return
 
     async def _poll_once(self) -> None:

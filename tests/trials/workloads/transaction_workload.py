@@ -248,7 +248,7 @@ class TransactionWorkload:
                             consumer.seek(topic_partition, 0)
                         continue
                     self._check_polled_records(batches)
-            except (ClientError, OSError, KeyError):
+            except ClientError, OSError, KeyError:
                 await asyncio.sleep(1.0)
             await close_consumer(consumer)
 

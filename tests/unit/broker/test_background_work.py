@@ -39,7 +39,7 @@ async def test_requests_are_served_between_the_steps_of_periodic_work() -> None:
     done: list[str] = []
     all_done = asyncio.Event()
 
-    def check() -> Generator[None, None, None]:
+    def check() -> Generator[None]:
         for number in range(3):
             done.append(f"step {number}")
             loop.call_soon(done.append, "request")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from msgspec import Struct
 
@@ -23,8 +23,6 @@ from minikafka.core.wire.field_codecs import (
 from minikafka.core.wire.primitives import INT16, encode_legacy_string
 from minikafka.core.wire.record_reader import RecordReader
 
-T = TypeVar("T")
-
 VERSION_0 = INT16.pack(0)
 
 
@@ -39,14 +37,14 @@ class StoredTarget(NamedTuple):
     timestamp_ms: int = 0
 
 
-class RecordOfGroup(Struct, Generic[T], frozen=True):
+class RecordOfGroup[T](Struct, frozen=True):
     """A record with one value per group. A value of None deletes it."""
 
     group_id: str
     value: T | None
 
 
-class RecordOfMember(Struct, Generic[T], frozen=True):
+class RecordOfMember[T](Struct, frozen=True):
     """A record with one value per member. A value of None deletes it."""
 
     group_id: str

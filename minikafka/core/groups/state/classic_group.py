@@ -473,6 +473,6 @@ def subscribed_topics(metadata: bytes) -> tuple[str, ...] | None:
         for _ in range(count):
             topic, position = read_legacy_string(view, position)
             topics.append(topic)
-    except (struct.error, IndexError, FrameError):
+    except struct.error, IndexError, FrameError:
         return None
     return tuple(topics) if position <= len(view) else None

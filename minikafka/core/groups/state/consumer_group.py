@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, IntEnum
-from typing import TypeVar
 
 from msgspec.structs import asdict, replace
 
@@ -168,9 +167,6 @@ def _assignment_epochs(value: StoredAssignment) -> Mapping[tuple[TopicId, int], 
     default = max(value.epoch, 0)
     pairs = flatten_partitions(value.assigned, value.pending_revocation)
     return {pair: value.assignment_epochs.get(pair, default) for pair in pairs}
-
-
-T = TypeVar("T")
 
 
 class ConsumerState(Enum):
@@ -446,7 +442,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         assert len(targeted) == len(set(targeted)), "two targets"
 
 
-def _put_or_remove(into: dict[str, T], key: str, value: T | None) -> None:
+def _put_or_remove[T](into: dict[str, T], key: str, value: T | None) -> None:
     if value is None:
         into.pop(key, None)
     else:

@@ -8,7 +8,7 @@ KIP-1071.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import Any, ClassVar, Generic, TypeVar
+from typing import Any, ClassVar
 
 from msgspec import Struct
 
@@ -57,12 +57,7 @@ class ModernMember(Struct, frozen=True):
             )
 
 
-M = TypeVar("M", bound=ModernMember)
-T = TypeVar("T")
-G = TypeVar("G", bound="ModernGroup[Any, Any]")
-
-
-class ModernGroup(ABC, Generic[M, T]):
+class ModernGroup[M: ModernMember, T](ABC):
     """A group whose members only send heartbeats, with the epochs of its assignment.
 
     Attributes:
@@ -253,7 +248,7 @@ class ModernGroup(ABC, Generic[M, T]):
             assert self.members[member_id].instance_id == instance_id
 
 
-def replay_record(group_class: type[G], groups: dict[str, G], record: Any) -> None:
+def replay_record[G: ModernGroup[Any, Any]](group_class: type[G], groups: dict[str, G], record: Any) -> None:
     """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
 
     Tombstones of missing groups and members are ignored.

@@ -29,6 +29,6 @@ def decode_partition_metadata(text: str, name: str) -> TopicId:
         raise UnreadableFile(name, f"has version {version}, but only 0 is known")
     try:
         return parse_base64_uuid(fields["topic_id"])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         reason = f"is damaged: topic_id must be an id, not {fields.get('topic_id')!r}"
         raise UnreadableFile(name, reason) from None

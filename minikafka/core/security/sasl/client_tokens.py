@@ -13,7 +13,7 @@ from typing import TypeAlias
 
 from minikafka.core.security.sasl.scram_exchange import SCRAM_HASHES
 
-ClientTokens: TypeAlias = Generator[bytes, bytes, None]
+ClientTokens: TypeAlias = Generator[bytes, bytes]
 """A generator that yields the client's tokens and receives the broker's tokens."""
 
 # The lower limit is that of Kafka's clients. The upper limit bounds the time for hashing.
@@ -78,5 +78,5 @@ def _parse_scram_challenge(text: str) -> tuple[str, bytes, int]:
     try:
         salt = b64decode(fields["s="], validate=True)
         return fields["r="], salt, int(fields["i="])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         raise BrokerWithoutPassword(f"the broker sent an invalid challenge: {text}") from None

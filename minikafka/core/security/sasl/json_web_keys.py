@@ -106,6 +106,6 @@ def _load_verification_key(fields: Any) -> tuple[Any, tuple[str, ...]] | None:
                 number = int.from_bytes(decode_base64url(fields[name]))
                 public[name] = base64url_encode(number.to_bytes(size)).decode()
         key = jwt.PyJWK(public, algorithms[0]).key
-    except (jwt.PyJWTError, ValueError, KeyError, TypeError, AttributeError, OverflowError):
+    except jwt.PyJWTError, ValueError, KeyError, TypeError, AttributeError, OverflowError:
         return None
     return None if is_rsa and key.key_size < _RSA_BITS_MIN else (key, algorithms)

@@ -102,7 +102,7 @@ class CertificateAuthority:
     def _certificate_builder(
         self, subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePublicKey, valid_for: timedelta
     ) -> x509.CertificateBuilder:
-        # Python 3.13 refuses certificates without key identifiers.
+        # Python refuses certificates without key identifiers.
         authority = x509.AuthorityKeyIdentifier.from_issuer_public_key(self._key.public_key())
         return (
             x509.CertificateBuilder()

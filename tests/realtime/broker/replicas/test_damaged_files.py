@@ -161,7 +161,7 @@ def has_all(directory: Path, stored: dict[str, list[bytes]]) -> bool:
     """Return True if each log of a running broker begins with these batches."""
     try:
         same = all(batches(directory, log)[: len(each)] == each for log, each in stored.items())
-    except (OSError, KafkaError):
+    except OSError, KafkaError:
         return False  # damaged, or replaced at this moment
     return same and not list(directory.glob("*/*.damaged"))
 

@@ -278,7 +278,7 @@ with Cluster(brokers=1):
     if os.fork() == 0:
         garbage = weakref.ref(Garbage())
         kept = []
-        while garbage() is not None and len(kept) < 200:  # an incremental collector waits for more new objects
+        while garbage() is not None and len(kept) < 200:
             kept.append(allocate())
         os._exit(garbage() is not None)
     print(os.wait()[1])

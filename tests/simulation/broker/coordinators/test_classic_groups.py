@@ -86,7 +86,7 @@ async def member(bootstrap: str, ledger: Ledger, number: int) -> None:
             await consumer.start()
             while True:
                 await step(consumer, ledger)
-        except (KafkaError, OSError):
+        except KafkaError, OSError:
             await asyncio.sleep(0.5)
         finally:
             await consumer.stop()

@@ -63,7 +63,7 @@ async def _started(client: AIOKafkaProducer | AIOKafkaConsumer) -> None:
     while True:
         try:
             await client.start()
-        except (KafkaError, OSError):
+        except KafkaError, OSError:
             await asyncio.sleep(0.5)
         else:
             return

@@ -358,7 +358,7 @@ async def test_request_on_a_closing_connection_fails_with_channel_closed_and_no_
         asyncio.get_running_loop().set_exception_handler(lambda _, told: wrong.append(told))
 
         def writelines(buffers: object) -> None:
-            # As CPython 3.13 does, which takes that for a mistake.
+            # A real transport can fail or warn here.
             raise TypeError("'NoneType' object is not callable")
 
         transport.writelines = writelines

@@ -39,7 +39,7 @@ class RecordedTransport(asyncio.Transport):
         self.writes.append(bytes(data))
 
     def writelines(self, list_of_data: Iterable[bytes | bytearray | memoryview]) -> None:
-        # As CPython 3.13 does, which takes that for a mistake.
+        # A real transport can fail or warn here.
         assert not self.closing
         self.writes.append(b"".join(list_of_data))
 

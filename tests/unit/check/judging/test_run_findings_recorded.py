@@ -91,7 +91,7 @@ def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause
         rows = [AppResult(Position(place, partition, 100 + n), None, row) for n, row in enumerate(text.split())]
         return replace(run, results=[*run.results, *rows])
 
-    *runs, last = map(with_rows, (calm, calm, faulty), texts)
+    *runs, last = map(with_rows, (calm, calm, faulty), texts, strict=False)
     if place == COMMAND:
         options |= {"results": "cat", "output": ("invoices",)}
     baseline = derive_baseline(replace(options_of("commit-last"), **options), ["orders"], runs)

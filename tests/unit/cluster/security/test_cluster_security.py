@@ -46,7 +46,7 @@ def works(settings: dict[str, Any]) -> bool:
 
     try:
         return asyncio.run(attempt())
-    except (ConnectionError, KafkaError):
+    except ConnectionError, KafkaError:
         return False
 
 

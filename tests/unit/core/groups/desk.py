@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -37,7 +37,6 @@ from minikafka.core.groups.state.group_limits import ConsumerLimits, GroupLimits
 
 __all__ = ["DELAY_MS", "EPOCH_MS", "LIMITS", "REBALANCE_MS", "SESSION_MS", "Desk", "protocols", "subscription"]
 
-T = TypeVar("T")
 
 EPOCH_MS = 1_700_000_000_000
 DELAY_MS = 100
@@ -151,7 +150,7 @@ class Desk:
         """Return a group's state by Kafka's name."""
         return self.group(group_id).state.value
 
-    def carry_out(self, decision: Decision[T]) -> T:
+    def carry_out[T](self, decision: Decision[T]) -> T:
         """Write, replay and commit the records of a decision, return its answer."""
         on_commit = decision.on_commit or (lambda error, now: None)
         if decision.records and self.refuse is not None:

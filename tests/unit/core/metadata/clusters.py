@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Mapping
-from typing import TypeVar
 
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
 from minikafka.core.base.decisions import Decision
@@ -24,8 +23,6 @@ from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import MetadataRecord
 
 __all__ = ["Cluster", "incarnation"]
-
-T = TypeVar("T")
 
 
 def incarnation(number: int) -> uuid.UUID:
@@ -63,7 +60,7 @@ class Cluster:
         """The state after all records."""
         return self.controller.image
 
-    def carry_out(self, decision: Decision[T]) -> T:
+    def carry_out[T](self, decision: Decision[T]) -> T:
         """Append the records of a decision and return its result."""
         self.records += decision.records
         self.controller.replay(decision.records, len(self.records))

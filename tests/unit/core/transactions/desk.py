@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 import pytest
 
 from minikafka.core.base.decisions import Decision, Moment
@@ -23,7 +21,6 @@ from minikafka.core.transactions.transaction_commands import (
 from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 from minikafka.core.transactions.transaction_records import TransactionRecord
 
-T = TypeVar("T")
 ID = "orders"
 LIMITS = TransactionLimits(timeout_max_ms=900_000, abort_interval_ms=10, expiration_ms=1_000, expiry_interval_ms=50)
 P0, P1 = TopicPartition("t", 0), TopicPartition("t", 1)
@@ -62,20 +59,20 @@ class Desk:
         """Write and commit the given transaction metadata."""
         self.do(Decision((TransactionRecord(ID, known),), None))
 
-    def write(self, decision: Decision[T]) -> T:
+    def write[T](self, decision: Decision[T]) -> T:
         """Write a decision without committing it; return its answer."""
         self.log += decision.records
         self.machine.replay(decision.records)
         return decision.result
 
-    def settle(self, decision: Decision[T], error: ErrorCode = ErrorCode.NONE) -> None:
+    def settle[T](self, decision: Decision[T], error: ErrorCode = ErrorCode.NONE) -> None:
         """Let what was written be committed, or fail."""
         if error is ErrorCode.NONE:
             self.machine.commit(decision.records)
         if decision.on_commit is not None:
             decision.on_commit(error, self.now)
 
-    def do(self, decision: Decision[T]) -> T:
+    def do[T](self, decision: Decision[T]) -> T:
         """Write and commit a decision; return its answer."""
         answer = self.write(decision)
         self.settle(decision)

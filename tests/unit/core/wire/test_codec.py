@@ -230,7 +230,7 @@ def test_huge_length_prefix_does_not_allocate_memory(api_key: int) -> None:
 
 @pytest.mark.parametrize("version", [3, 8, 9])
 def test_last_buffer_of_an_encoded_produce_request_is_never_empty(version: int) -> None:
-    """Some releases of CPython 3.12 and 3.13 write such a buffer without end."""
+    """Some releases of CPython write such a buffer without end."""
     for records in (b"", memoryview(b"abc")):
         request = ProduceRequest(None, -1, 1_000, (ProduceTopic("t", None, (ProducePartition(0, records),)),))
         assert len(encode_request(ApiKey.PRODUCE, version, 1, "a", request)[-1])

@@ -80,9 +80,9 @@ def test_sent_file_descriptor_stays_open_until_it_is_received(monkeypatch: pytes
 
         def arrive() -> None:
             try:
-                assert all(map(os.path.samestat, before, map(os.fstat, descriptors)))
+                assert all(map(os.path.samestat, before, map(os.fstat, descriptors), strict=False))
                 send(channel, descriptors)
-            except (AssertionError, OSError):
+            except AssertionError, OSError:
                 closed.append(descriptors)
                 channel.shutdown(socket.SHUT_RDWR)
 
