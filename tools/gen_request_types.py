@@ -3,7 +3,7 @@
 Run `python -m tools.gen_request_types` after you add an API or a version.
 
 The decoder returns a different class for each version. kio's newest class cannot stand for them:
-it lacks the fields that were removed and those of `core/wire/later/`, and a field may be nullable
+it lacks the fields that were removed, and a field may be nullable
 in only some versions. So each type merges the schemas of all served versions.
 """
 

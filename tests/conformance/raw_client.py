@@ -24,8 +24,6 @@ from kio.schema.index import api_key_map, schema_name_map
 from kio.serial import entity_reader, entity_writer
 from kio.static.constants import EntityType
 
-from minikafka.core.wire.later import later_message
-
 __all__ = [
     "ConnectionClosedError",
     "NoAnswerError",
@@ -61,10 +59,7 @@ def frame(payload: bytes) -> bytes:
 
 @functools.cache
 def _message(api_key: int, version: int, is_request: bool) -> Any:
-    """Return the class of a body: kio's, or the description of what kio lacks."""
-    later = later_message(api_key, version, is_request)
-    if later is not None:
-        return later
+    """Return the class of a body."""
     load = load_request_schema if is_request else load_response_schema
     return load(api_key, version)
 
@@ -89,7 +84,7 @@ def _known_names(api_key: int) -> frozenset[str]:
 
     known = schema_name_map.get(api_key_map.get(api_key, ""), {})
     for version in range(HIGHEST_VERSION + 1):
-        if EntityType.request in known.get(version, ()) or later_message(api_key, version, True):
+        if EntityType.request in known.get(version, ()):
             collect(_message(api_key, version, is_request=True))
     return frozenset(names)
 

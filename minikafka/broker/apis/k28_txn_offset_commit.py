@@ -54,7 +54,7 @@ async def handle_txn_offset_commit(request: TxnOffsetCommitRequest, context: Req
     if not offsets.to_commit:
         return offsets.response_with_known_errors()
     command = offsets.build_command(
-        field_or_default(request, "generation_id", _NO_GENERATION),
+        field_or_default(request, "generation_id_or_member_epoch", _NO_GENERATION),
         supports_member_epochs=context.api_version >= _EPOCHS_FROM,
         producer=(request.producer_id, request.producer_epoch),
     )

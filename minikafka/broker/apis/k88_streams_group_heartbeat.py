@@ -92,7 +92,7 @@ async def handle_streams_group_heartbeat(request: StreamsGroupHeartbeatRequest, 
     )
     report_share_or_streams_heartbeat(context, (request.group_id, request.member_id), request.member_epoch)
     failures = create_internal_topics_and_describe_failures(answer, context)
-    return _build_response(answer, failures, context.api_version)
+    return _build_response(answer, failures)
 
 
 # --- the request -------------------------------------------------------------------------
@@ -195,14 +195,13 @@ def _parse_task_offsets(
 # --- the response ------------------------------------------------------------------------
 
 
-def _build_response(answer: StreamsHeartbeatAnswer, topic_creation_errors: str, version: int) -> Shape:
+def _build_response(answer: StreamsHeartbeatAnswer, topic_creation_errors: str) -> Shape:
     return {
         "member_id": answer.member_id,
         "member_epoch": answer.member_epoch,
         "heartbeat_interval": answer.heartbeat_interval_ms,
         "task_offset_interval": answer.task_offset_interval_ms,
-        # Version 0 has only a field that Kafka no longer sets.
-        "acceptable_recovery_lag": answer.acceptable_recovery_lag if version else 0,
+        "acceptable_recovery_lag": answer.acceptable_recovery_lag,
         "status": [
             {
                 "status_code": status.code,

@@ -100,11 +100,13 @@ async def create_server(
     elif sock is not None:
         sock = as_standard_socket(sock)  # uvloop would close the descriptor of any other class twice
     # asyncio suspends once after it has begun to serve, and a cancellation there would lose the server.
-    server = await create(protocol, host, port, sock=sock, backlog=BACKLOG, start_serving=False)
     try:
-        if not server.sockets:  # asyncio skips each address for which it cannot create a socket
+        server = await create(protocol, host, port, sock=sock, backlog=BACKLOG, start_serving=False)
+    except OSError as error:
+        if error.errno is None:  # asyncio skips each address that it cannot use, and does not say why
             socket.socket().close()  # raises the cause if no descriptor is left
-            raise OSError(errno.EAFNOSUPPORT, "this machine cannot create a socket for that address")
+        raise
+    try:
         if accept_now:
             await server.start_serving()
     except BaseException:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any, get_args
 
-from minikafka.core.wire.later.message_classes import MessageVersion
+from minikafka.core.wire.message_classes import MessageVersion
 
 # The oldest version in kio.
 _OLDEST = {

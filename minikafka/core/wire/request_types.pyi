@@ -229,7 +229,7 @@ class TxnOffsetCommitRequest:
     producer_id: int
     producer_epoch: int
     topics: tuple[TxnOffsetCommitRequest.Topic, ...]
-    generation_id: int  # versions 3-6
+    generation_id_or_member_epoch: int  # versions 3-6
     member_id: str  # versions 3-6
     group_instance_id: str | None  # versions 3-6
     class Topic:

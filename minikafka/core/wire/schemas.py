@@ -1,6 +1,6 @@
 """Loads the schema of each message and version on first use, and describes its fields.
 
-kio has the schemas of Kafka 4.0 to 4.3, `later` and `earlier` have the others. All are imported
+kio has the schemas of Kafka 4, and `earlier` has the older ones. All are imported
 inside functions, because loading a schema takes some milliseconds and a process that only produces and
 fetches needs none; `codec.preload_message_schemas` loads them in advance. Counterpart: the JSON files in
 clients/src/main/resources/common/message.
@@ -114,16 +114,11 @@ def _message_class(api_key: int, version: int, *, is_request: bool) -> EntityCla
     from kio.index import KioIndexError, load_request_schema, load_response_schema
 
     from minikafka.core.wire.earlier import older_version_message_class
-    from minikafka.core.wire.later import later_message
 
     kind = "request" if is_request else "response"
     load = load_request_schema if is_request else load_response_schema
     try:
-        return (
-            later_message(api_key, version, is_request)
-            or older_version_message_class(api_key, version, is_request)
-            or load(api_key, version)
-        )
+        return older_version_message_class(api_key, version, is_request) or load(api_key, version)
     except KioIndexError as error:
         raise UnsupportedVersion(f"no {kind} schema for {api_key} version {version}") from error
 

@@ -72,6 +72,7 @@ REMOVED_NAMES: dict[tuple[int, str], frozenset[str]] = {
         }
     ),
     (ApiKey.ADD_PARTITIONS_TO_TXN, "response"): frozenset({"results_by_topic_v3_and_below"}),
+    (ApiKey.STREAMS_GROUP_HEARTBEAT, "response"): frozenset({"acceptable_recovery_lag_legacy"}),
     (ApiKey.END_QUORUM_EPOCH, "request.topics.partitions"): frozenset({"preferred_successors"}),
     (ApiKey.ALTER_PARTITION, "request.topics.partitions"): frozenset({"new_isr"}),
     (ApiKey.DESCRIBE_CONFIGS, "response.results.configs"): frozenset({"is_default"}),

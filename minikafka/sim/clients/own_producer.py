@@ -188,7 +188,7 @@ class TransactionalProducer:
         shape = {
             **self._producer_identity_fields(),
             "group_id": self.offsets_group_id,
-            "generation_id": generation,
+            "generation_id_or_member_epoch": generation,
             "member_id": member,
             "group_instance_id": None,
             "topics": [_build_offset_commit_topic(partition, offset)],

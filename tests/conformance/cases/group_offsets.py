@@ -127,9 +127,9 @@ def commits_in_transactions(s: Script) -> None:
     ask("nothing", {})
     ask("no group", {topic: [at(0, 5)]}, group_id="")
     if s.version >= 3:
-        member = {"member_id": told.member_id, "generation_id": told.generation_id}
+        member = {"member_id": told.member_id, "generation_id_or_member_epoch": told.generation_id}
         ask("member", {topic: [at(1, 6)]}, **member)
-        ask("old generation", {topic: [at(1, 7)]}, **{**member, "generation_id": 0})
+        ask("old generation", {topic: [at(1, 7)]}, **{**member, "generation_id_or_member_epoch": 0})
         ask("unknown member", {topic: [at(1, 7)]}, **{**member, "member_id": "nobody"})
         ask("other group", {topic: [at(1, 7)]}, group_id=s.name("-none"), **member)
     everything = [{"name": topic, "partition_indexes": [0, 1]}]

@@ -156,7 +156,7 @@ def _commit_offsets(world: World) -> None:
         "group_id": "~simple",
         "producer_id": f"${name}.id",
         "producer_epoch": f"${name}.epoch",
-        "generation_id": -1,
+        "generation_id_or_member_epoch": -1,
         "member_id": "",
         "topics": [{"name": topic, "topic_id": f"${topic[1:]}.topic", "partitions": [partition]}],
     }

@@ -666,7 +666,7 @@ def txn_offset_commit(s: UserScript) -> None:
     s.other(25, 3, **fields)
     offset = {"partition_index": 0, "committed_offset": 1, "committed_metadata": ""}
     asked = [{"name": name, "topic_id": each, "partitions": [offset]} for name, each in names.items()]
-    s.ask("all", **fields, generation_id=-1, member_id="", topics=asked)
+    s.ask("all", **fields, generation_id_or_member_epoch=-1, member_id="", topics=asked)
 
 
 @needs(61, 0, (READ, TOPIC, ""), (READ, TOPIC, "-gone"))

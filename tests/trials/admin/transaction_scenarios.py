@@ -77,7 +77,7 @@ class ScenarioProducer:
         shape = self.identity | {"group_id": admin.name}
         await admin.request(ApiKey.ADD_OFFSETS_TO_TXN, shape, self.coordinator)
         topics = [{"name": topic, "partitions": [{"committed_offset": self._sequence}]}]
-        shape |= {"generation_id": -1, "topics": topics}
+        shape |= {"generation_id_or_member_epoch": -1, "topics": topics}
         await admin.request(ApiKey.TXN_OFFSET_COMMIT, shape, admin.group, (0, 4))
         group = {"group_id": admin.name, "topics": [{"name": topic, "partition_indexes": [0]}]}
         shape = {"groups": [group], "require_stable": True}

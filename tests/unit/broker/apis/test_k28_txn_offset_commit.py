@@ -112,7 +112,7 @@ async def test_txn_offset_commit_from_a_former_member_is_rejected() -> None:
     """See KIP-447."""
     stub, producer = await offering()
     await add_group(stub, producer)
-    gone = {"generation_id": 3, "member_id": "gone"}
+    gone = {"generation_id_or_member_epoch": 3, "member_id": "gone"}
     assert await commit(stub, producer, 5, **gone) is ErrorCode.ILLEGAL_GENERATION
     stub.close()
 
@@ -123,7 +123,7 @@ async def test_commit_to_an_unknown_group_gets_illegal_generation_in_v5_and_grou
 ) -> None:
     """Producers know GROUP_ID_NOT_FOUND since KIP-1319."""
     stub, producer = await offering()
-    gone = {"generation_id": 3, "member_id": "gone"}
+    gone = {"generation_id_or_member_epoch": 3, "member_id": "gone"}
     assert await commit(stub, producer, 5, version, **gone) is refusal
     stub.close()
 

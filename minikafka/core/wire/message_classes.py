@@ -1,14 +1,13 @@
 """Makes classes of messages and their structs, equal in form to those of kio.
 
-A field is written as its type: `"int32"`, a struct, `[type]` for an array, `null(type)` if it can
-be null and is null by default, `(type, default)` if it has another default than zero.
-`fields_of` returns the fields of an older version.
+A field is written as its type: `"int32"`, a struct, `[type]` for an array, `(type, default)` if it has
+another default than zero, or a field of another class.
 Counterpart: org.apache.kafka.message.MessageGenerator.
 """
 
 from __future__ import annotations
 
-from dataclasses import MISSING, Field, field, fields, make_dataclass
+from dataclasses import MISSING, Field, field, make_dataclass
 from types import GenericAlias
 from typing import Any, NamedTuple, TypeAlias
 
@@ -17,20 +16,6 @@ EntityClass: TypeAlias = Any
 FieldType: TypeAlias = Any
 
 _PYTHON_TYPES: dict[str, Any] = {"string": str, "bool": bool}
-
-
-class _Nullable(NamedTuple):
-    type: FieldType
-
-
-def nullable_type(type_: FieldType) -> FieldType:
-    """Return the type of a field that can be null, and is null by default."""
-    return _Nullable(type_)
-
-
-def fields_of(older: EntityClass) -> dict[str, FieldType]:
-    """Return the fields of an older version in wire order."""
-    return {item.name: item for item in fields(older)}
 
 
 class MessageVersion(NamedTuple):
@@ -48,11 +33,6 @@ class MessageVersion(NamedTuple):
     def define_struct_class(self, name: str, /, **fields: FieldType) -> EntityClass:
         """Return the class of a struct within the message; the fields are in wire order."""
         return self._build_class(name, fields, is_body=False)
-
-    def derive_class_from(self, older: EntityClass, /, **changes: FieldType) -> EntityClass:
-        """Return the body or struct `older` in this version; new fields come last."""
-        is_body = older.__type__.name != "nested"
-        return self._build_class(older.__name__, fields_of(older) | changes, is_body)
 
     def _build_class(self, name: str, fields: dict[str, FieldType], is_body: bool) -> EntityClass:
         from kio.schema.request_header.v1.header import RequestHeader as FirstRequestHeader
@@ -89,12 +69,8 @@ def _annotation_and_dataclass_field(type_: FieldType) -> tuple[Any, Any]:
         if type_.default is not MISSING:
             options["default"] = type_.default
         return type_.type, field(metadata=type_.metadata, **options)
-    if isinstance(type_, tuple) and not isinstance(type_, _Nullable):
+    if isinstance(type_, tuple):
         type_, options["default"] = type_
-    nullable = isinstance(type_, _Nullable)
-    if nullable:
-        type_ = type_.type
-        options["default"] = None
     is_array = isinstance(type_, list)
     if is_array:
         (type_,) = type_
@@ -104,4 +80,4 @@ def _annotation_and_dataclass_field(type_: FieldType) -> tuple[Any, Any]:
         annotation = _PYTHON_TYPES.get(type_, int)
     if is_array:
         annotation = GenericAlias(tuple, (annotation, ...))
-    return (annotation | None if nullable else annotation), field(**options)
+    return annotation, field(**options)

@@ -1,37 +1,19 @@
-"""The messages of Kafka 4.4 that kio lacks have Kafka's bytes."""
+"""The newest messages of Kafka 4.4 have Kafka's bytes."""
 
 from __future__ import annotations
 
-import random
-
 import pytest
 
-from minikafka.core.wire.later import _MODULES
 from minikafka.core.wire.schemas import request_class, response_class
 from minikafka.core.wire.shapes import _struct_builder
-from minikafka.core.wire.struct_reader import struct_reader
 from minikafka.core.wire.struct_writer import struct_writer
 from minikafka.core.wire.versions import ApiKey
-from tests.unit.core.wire.entities import entity_of, frame_of, read, written
 
 
 def _bytes_of(struct, entity):  # type: ignore[no-untyped-def]
     body = bytearray()
     struct_writer(struct)(body, entity)
     return bytes(body)
-
-
-@pytest.mark.wide
-@pytest.mark.parametrize("load", [request_class, response_class])
-@pytest.mark.parametrize(("api_key", "version"), _MODULES)
-def test_our_codec_and_kio_agree_on_kafka_4_4_messages(load, api_key, version) -> None:  # type: ignore[no-untyped-def]
-    struct = load(api_key, version)
-    for seed in range(10):
-        entity = entity_of(random.Random(seed), struct)
-        body = written(entity)
-        assert _bytes_of(struct, entity) == body
-        assert struct_reader(struct)(frame_of(body), 0) == (entity, len(body))
-        assert read(struct, body) == entity
 
 
 @pytest.mark.parametrize(
