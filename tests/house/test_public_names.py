@@ -17,11 +17,6 @@ from tests.house.tree import ROOT, modules, parsed, plant
 TYPE_VARIABLES = frozenset({"ParamSpec", "TypeVar", "TypeVarTuple"})
 
 
-def is_type_variable(node: ast.expr | None) -> bool:
-    """Return True for a call such as `TypeVar("T")`."""
-    return isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in TYPE_VARIABLES
-
-
 def top_level(tree: ast.Module) -> list[ast.stmt]:
     """Return the statements of a module, including those inside `if` and `try`."""
     found: list[ast.stmt] = []
@@ -55,10 +50,12 @@ def defined_names(tree: ast.Module) -> set[str]:
     """Return the names that the module defines."""
     names = functions_and_classes(tree)
     for node in top_level(tree):
-        if isinstance(node, ast.Assign) and not is_type_variable(node.value):
+        if isinstance(node, ast.Assign):
             names |= {t.id for t in node.targets if isinstance(t, ast.Name)}
         elif isinstance(node, ast.AnnAssign) and isinstance(node.target, ast.Name):
             names.add(node.target.id)
+        elif isinstance(node, ast.TypeAlias):
+            names.add(node.name.id)
     return names
 
 
