@@ -16,7 +16,7 @@ from tests.histories.replay import replay_in_virtual_time, replay_on_sockets
 pytestmark = pytest.mark.filterwarnings("ignore::ResourceWarning")
 
 DIFFERENCES = {
-    "empty-disk-elected": {52: {3, "lost"}, 120: {3, "unread"}},
+    "empty-disk-elected": {52: {3, "lost"}, 120: {3}},
     "timing-under-faults": {29: {2}, 41: {5, 6}, 63: {"unacknowledged"}},
     "a JVM was still starting": {51: {2, "lost"}, 60: {6}},
     "a cold Kafka lost one batch in flight, in its one or two runs": {seed: {"lost"} for seed in (3, 15, 69, 72, 75)},
@@ -38,6 +38,7 @@ DIFFERENCES_OF_SUBSTITUTE = {
 """The same for virtual time, where aiokafka stands in for the other clients."""
 
 DIFFERENCES_ON_SOCKETS = {
+    "empty-disk-elected, whose harm depends on the timing": {120: {"unread"}},
     "a woken leader causes no reordering": {67: {"reordered"}, 70: {"reordered"}},
 }
 

@@ -169,17 +169,18 @@ class KnownClients:
             return False
         changed_ms = runner.changed_ms.get(group.name, -1)
 
-        def has_position(client_id: str, partition: TopicPartition) -> bool:
+        def has_position(member: GroupMember, partition: TopicPartition) -> bool:
+            known = self.history.members_of(group.name).get(member.member_id)
+            # A member that joins by calls within this process owns no connection, so any that is free counts.
+            is_in_process = known is not None and not known.connection
             return any(
                 fetch.at_ms > changed_ms
-                and fetch.connection.client_id == client_id
-                and self._may_prove(fetch, group.name)
+                and fetch.connection.client_id == member.client_id
+                and (not fetch.connection.owners if is_in_process else self._may_prove(fetch, group.name))
                 for fetch in self._current_fetches(partition, called_ms)
             )
 
-        return all(
-            has_position(member.client_id, partition) for member in group.members for partition in member.partitions
-        )
+        return all(has_position(member, partition) for member in group.members for partition in member.partitions)
 
     def _may_prove(self, fetch: PartitionFetch, name: str) -> bool:
         """Return True if a fetch is the group's, or may be so while no other connection is expected."""

@@ -117,6 +117,7 @@ async def use_methods(api, costs):
     for name in ("describe", "isr", "leader", "records"):
         await use(name, TOPIC, 0)
     await use("lost_records", TOPIC)
+    await use("duplicate_records", TOPIC)
     await use("log_bytes", 1, TOPIC, 0)
     await use("wait_in_sync", TOPIC)
     await use("wait_for_leader", TOPIC)
@@ -162,6 +163,7 @@ async def use_routes(api, costs):
     await use("wait_for_records", topic=TOPIC, count=2)
     await use("topic")
     await use("losses", f"?topic={TOPIC}")
+    await use("duplicates", f"?topic={TOPIC}")
     await use("fetch", "?offset=0")
     await use("search", text="v")
     await use("topic_configs")

@@ -19,11 +19,13 @@ def make_aiokafka_deterministic(loop: SimLoop, patches: Patches) -> None:
     """Give records virtual timestamps, and give sets of aiokafka's tuples a fixed order."""
     _patch_record_timestamps(loop, patches)
     structs = sys.modules.get("aiokafka.structs")
-    if structs is not None and sys.flags.hash_randomization:
-        # Sets of partitions iterate in the order of salted string hashes. Without salt, as
-        # in a worker, the order is fixed already, and the built-in hash is faster.
-        patches.patch_function_in_run(structs.TopicPartition, "__hash__", _partition_hash)
-        # `ClusterMetadata.brokers()` is a set of these tuples.
+    if structs is not None:
+        if sys.flags.hash_randomization:
+            # Sets of partitions iterate in the order of salted string hashes. Without salt, as
+            # in a worker, the order is fixed already, and the built-in hash is faster.
+            patches.patch_function_in_run(structs.TopicPartition, "__hash__", _partition_hash)
+        # `ClusterMetadata.brokers()` is a set of these tuples. A fixed order also keeps
+        # the seeds that users have noted.
         patches.patch_function_in_run(structs.BrokerMetadata, "__hash__", _broker_hash)
     producer = sys.modules.get("aiokafka.producer.producer")
     if producer is not None:

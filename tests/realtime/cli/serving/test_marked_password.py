@@ -106,8 +106,9 @@ def responses(url: str) -> Iterator[str]:
             with urllib.request.urlopen(request, timeout=PATIENCE_S) as response:
                 return "" if "event-stream" in response.headers["Content-Type"] else response.read().decode()
         except urllib.error.HTTPError as error:
-            assert error.code != 401  # noqa: PT017
-            return error.read().decode()
+            with error:
+                assert error.code != 401  # noqa: PT017
+                return error.read().decode()
 
     for path, methods in json.loads(get("/v1/openapi.json"))["paths"].items():
         if "get" in methods:
