@@ -320,6 +320,12 @@ class Countdown:
         self._timer.cancel()
 
 
+class Unknown(str):
+    """A line of an explanation that says what the cluster cannot know, so a likely cause may be missing."""
+
+    __slots__ = ()
+
+
 def lines_or_error(subject: str, describe: Callable[[], Iterable[str]]) -> list[str]:
     """Return one part of an explanation, or a line with the error that has prevented it.
 
@@ -330,7 +336,7 @@ def lines_or_error(subject: str, describe: Callable[[], Iterable[str]]) -> list[
         return list(describe())
     except Exception as error:  # noqa: BLE001 - the failure that is being explained matters more
         problem = str(error) if isinstance(error, KafkaError) else f"{type(error).__name__}: {error}"
-        return [escape_control_characters(f"{subject} are unknown: {problem}")]
+        return [Unknown(escape_control_characters(f"{subject} are unknown: {problem}"))]
 
 
 def is_true(result: object) -> bool:

@@ -12,7 +12,7 @@ from minikafka.broker.net.connection_log import was_closed_by_client
 from minikafka.broker.requests.request_log import RecordedRequest
 from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
-from minikafka.cluster.reports.summary import Cause
+from minikafka.cluster.reports.summary import Cause, Omitted
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, name_some, short_member_id
@@ -90,7 +90,7 @@ class ClientReport:
         hidden = lines[lines_max - 1 :]
         connected = sum(not line.is_disconnected for line in hidden)
         rest = f"… {len(hidden)} more lines about clients, {connected} of them connected"
-        return [*(line.text for line in lines[: lines_max - 1]), rest]
+        return [*(line.text for line in lines[: lines_max - 1]), Omitted(rest, [line.text for line in hidden])]
 
     def _describe_all(self) -> Iterator[_Line]:
         alike: defaultdict[Hashable, list[list[ConnectionActivity]]] = defaultdict(list)
@@ -139,7 +139,9 @@ class ClientReport:
             facts.append("completed no Produce")
         line = _line(client, role, "; ".join(facts), is_idle=False)
         was_removed = any(fact in _REMOVALS.values() for fact in facts)
-        return line._replace(text=Cause(line.text)) if was_removed or _describe_last_errors(client) else line
+        if was_removed or _describe_last_errors(client):
+            return line._replace(text=Cause(line.text, *_groups_used_by(client)))
+        return line
 
     def _describe_idle(self, connections: Sequence[ConnectionActivity]) -> Iterator[_Line]:
         """Describe the connections of one client id that have only prepared for work, if that can matter."""
@@ -294,6 +296,15 @@ def _add_to_disjoint_list(lists: list[list[ConnectionActivity]], connection: Con
         lists[-1].append(connection)
     else:
         lists.append([connection])
+
+
+def _groups_used_by(client: Client) -> Iterator[str | None]:
+    """Yield the groups of a client, including one that has refused it."""
+    for connection in client:
+        yield from (group for group, _ in connection.memberships)
+        yield from connection.commits
+        requests = (each.request for api, each in connection.last_requests.items() if api in _APIS_WITH_ERRORS)
+        yield from (getattr(request, "group_id", None) for request in requests)
 
 
 def _topics_used_by(connection: ConnectionActivity) -> Iterator[str]:

@@ -14,6 +14,7 @@ from minikafka.cluster.duplicates.duplicate_records import index_writes
 from minikafka.cluster.duplicates.finder import pair_duplicates
 from minikafka.cluster.duplicates.log_sample import RECORDS_MAX, LogSample
 from minikafka.cluster.duplicates.write_index import StoredWrite, WriteIndex
+from minikafka.cluster.polling import Unknown
 from minikafka.cluster.reports.summary import Cause, name_ranges, truncate_lines
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.ids import TopicPartition
@@ -42,10 +43,8 @@ def describe_duplicates(brokers: Brokers) -> list[str]:
         partial += [topic] * (not sample.is_complete)
     lines = truncate_lines(causes, _LINES_MAX)
     if partial:
-        lines.append(
-            f"only a part of {name_some(partial)} was compared with the writes that were not acknowledged in time; "
-            "duplicate_records compares all records"
-        )
+        fact = f"only a part of {name_some(partial)} was compared with the writes that were not acknowledged in time"
+        lines.append(Unknown(f"{fact}; duplicate_records compares all records"))
     return lines
 
 

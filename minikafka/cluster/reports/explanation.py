@@ -29,7 +29,7 @@ from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted, RecordsLost
-from minikafka.core.base.words import escape_control_characters, format_count
+from minikafka.core.base.words import format_count
 from minikafka.core.metadata.names import is_internal_topic
 
 LINES_MAX = 20
@@ -58,7 +58,7 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
     lines += lines_or_error(
         EVENTS_HEADING, lambda: _format_latest_events(brokers.events, min(_EVENTS_MAX, LINES_MAX - len(lines)))
     )
-    return [type(line)(escape_control_characters(line)) for line in lines]
+    return lines
 
 
 def _describe_repeats_and_order(brokers: Brokers) -> list[str]:

@@ -32,8 +32,10 @@ def describe_group_starts(starts: Sequence[Claim]) -> list[str]:
         elif not any(each.connection.is_open for each in claim.former) and not claim.holders():
             origin = f"{claim.consumer.client_id} asked for the group's offsets, but has not fetched"
             places[claim.group, "has not read", origin].append(str(claim.partition))
-    lines = [f"group {group} {verb} {name_some(names)}: {origin}" for (group, verb, origin), names in places.items()]
-    lines = [Cause(line) if line.endswith("has not fetched") else line for line in lines]
+    lines: list[str] = []
+    for (group, verb, origin), names in places.items():
+        line = f"group {group} {verb} {name_some(names)}: {origin}"
+        lines.append(Cause(line, group) if verb == "has not read" else line)
     return sorted(lines, key=lambda line: not isinstance(line, Cause))
 
 
@@ -64,5 +66,6 @@ def describe_unjoined_groups(connections: Sequence[ConnectionActivity], known_gr
                 used.add(group)
                 yield Cause(
                     f"group {group}: {connection.client_id} found its coordinator, but never joined; "
-                    "a consumer joins once it has subscribed to an existing topic, and polls"
+                    "a consumer joins once it has subscribed to an existing topic, and polls",
+                    group,
                 )

@@ -8,7 +8,7 @@ from minikafka.broker.clients.claims import Claim
 from minikafka.broker.event_text import describe_merged, merge_events
 from minikafka.cluster.losses.cluster_losses import ClusterLosses
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
-from minikafka.cluster.reports.summary import Cause
+from minikafka.cluster.reports.summary import Cause, Omitted
 from minikafka.core.base.events import Event, OffsetsExpired, TransactionalIdExpired
 from minikafka.core.base.words import format_count, name_some
 from minikafka.core.metadata.elections import unclean_election_records
@@ -109,7 +109,9 @@ def describe_expiries(
     events: Iterable[Event], starts: Sequence[Claim], connections: Iterable[ConnectionActivity]
 ) -> list[str]:
     """Return the latest expiries of what a client has then missed."""
-    return list(dict.fromkeys(_missed_expiries(events, starts, connections)))[-_LINES_MAX:]
+    lines = list(dict.fromkeys(_missed_expiries(events, starts, connections)))
+    earlier = lines[:-_LINES_MAX]
+    return [*lines[-_LINES_MAX:], Omitted(f"… {len(earlier)} more lines about expiries", earlier)] if earlier else lines
 
 
 def _missed_expiries(
@@ -124,6 +126,6 @@ def _missed_expiries(
     for event in events:
         if isinstance(event, OffsetsExpired):
             if any((event.group, partition) in uncommitted for partition in event.partitions):
-                yield Cause(event)
+                yield Cause(event, event.group)
         elif isinstance(event, TransactionalIdExpired) and event.transactional_id in refused:
             yield Cause(event)

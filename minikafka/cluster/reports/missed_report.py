@@ -9,6 +9,7 @@ from typing import NamedTuple
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
 from minikafka.cluster.missed.missed_range import MissedRange
+from minikafka.cluster.polling import Unknown
 from minikafka.cluster.reports.summary import Cause, truncate_lines
 from minikafka.cluster.waits.group_misses import find_misses
 from minikafka.core.base.words import escape_control_characters, format_count, format_offsets, name_some
@@ -53,12 +54,11 @@ def describe_missed_records(brokers: Brokers, groups: Iterable[str]) -> list[str
         misses = find_misses(brokers, name, REPORT_BYTES_MAX)
         dropped += [name] * misses.is_dropped
         totals = total_misses(name, misses.certain, "has missed" if misses.is_exact else "has missed up to")
-        certain += [total.text if total.reason in _ON_PURPOSE else Cause(total.text) for total in totals]
+        certain += [total.text if total.reason in _ON_PURPOSE else Cause(total.text, name) for total in totals]
         for total in total_misses(name, misses.uncertain, "may have missed")[:1]:
             text = f"{total.text}. To be certain, give each consumer its own client.id"
-            uncertain.append(text if total.reason in _ON_PURPOSE else Cause(text))
+            uncertain.append(text if total.reason in _ON_PURPOSE else Cause(text, name))
     if dropped:
-        uncertain.append(
-            f"the missed records of {name_some(dropped)} are unknown, because the cluster has had too many groups"
-        )
+        reason = "the cluster has had too many groups"
+        uncertain.append(Unknown(f"the missed records of {name_some(dropped)} are unknown, because {reason}"))
     return truncate_lines(sorted([*certain, *uncertain], key=lambda line: not isinstance(line, Cause)), _LINES_MAX)

@@ -161,7 +161,8 @@ class RepeatReport:
             Cause(
                 f"group {group} reads with read_uncommitted, and was sent {'' if self._sample.is_complete else 'at least '}{count} in "
                 f"{name_ranges(aborted)}. A transaction that is repeated writes them again, so they may have been "
-                "processed twice. Set isolation.level=read_committed"
+                "processed twice. Set isolation.level=read_committed",
+                group,
             )
         ]
 
@@ -193,7 +194,9 @@ def _describe_repeats(group: str, why: str, repeats: Sequence[_Repeat]) -> str:
     else:
         cause, cure = _WHYS[why]
         cause = f"{'each of ' * (len({each.member_id for each in formers}) > 1)}{_name_members(formers)} {cause}"
-    return Cause(f"{fact}, so they may have been processed twice: {cause}, and {successors} got them again. {cure}")
+    return Cause(
+        f"{fact}, so they may have been processed twice: {cause}, and {successors} got them again. {cure}", group
+    )
 
 
 def _explain_rewind(rewind: Rewind) -> tuple[str, str]:
@@ -226,7 +229,7 @@ def _describe_rewinds(group: str, partitions: Sequence[GroupProgress]) -> list[s
     cause, cure = _explain_rewind(rewind)
     likewise = f", and likewise in {name_some([str(each) for each, _ in others])}" if others else ""
     effect = "The next member gets those records again, so they may be processed twice"
-    return [Cause(f"group {group}: in {partition}, {cause}{likewise}. {effect}. {cure}")]
+    return [Cause(f"group {group}: in {partition}, {cause}{likewise}. {effect}. {cure}", group)]
 
 
 def describe_stuck_readers(connections: Sequence[ConnectionActivity]) -> list[str]:

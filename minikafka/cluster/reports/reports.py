@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.polling import lines_or_error
-
 if TYPE_CHECKING:
     from minikafka.cluster.brokers import Brokers
     from minikafka.cluster.overview import Overview
@@ -34,16 +32,6 @@ class Reports:
         until the coordinator removes it. A group's lag includes all topics that
         `wait_consumed` waits for. The wording is for people, and may change in any release.
         """
-        from minikafka.cluster.reports.explanation import explain_activity
-        from minikafka.cluster.reports.state_report import describe_state
-        from minikafka.cluster.reports.summary import Cause
-        from minikafka.cluster.waits.known_clients import KnownClients
+        from minikafka.cluster.reports.findings import Findings
 
-        overview = self._overview()
-        clients = KnownClients(self._brokers)
-        lines = lines_or_error("topics and groups", lambda: describe_state(self._brokers, overview, clients))
-        lines += explain_activity(self._brokers, clients)
-        state = "\n".join(sorted(lines, key=lambda line: not isinstance(line, Cause)))
-        watch = self._brokers.watch
-        blocked = None if watch is None else watch.describe_longest_blocking_call()
-        return state if blocked is None else f"{blocked}\n{state}"
+        return Findings(self._brokers, self._overview()).text

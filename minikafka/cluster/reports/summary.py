@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import takewhile
-from typing import Protocol
+from typing import Protocol, Self
 
 from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
 from minikafka.cluster.faults.request_faults import RequestFaults
@@ -43,9 +43,36 @@ _USUAL = frozenset({ErrorCode.MEMBER_ID_REQUIRED})
 
 
 class Cause(str):
-    """A line that names a likely cause of a failure. Such lines begin the summary."""
+    """A line that names a likely cause of a failure. Such lines begin the summary.
 
-    __slots__ = ()
+    Attributes:
+        groups: the groups whose members, offsets or deliveries the line is about.
+    """
+
+    __slots__ = ("groups",)
+    groups: frozenset[str]
+
+    def __new__(cls, text: object, *groups: str | None) -> Self:
+        """Mark a text as a cause. None among the groups is ignored, because many events have no group."""
+        line = super().__new__(cls, text)
+        line.groups = frozenset(group for group in groups if group is not None)
+        return line
+
+
+class Omitted(str):
+    """A line that stands for others, which do not fit. It keeps them, so that no cause of a group gets lost.
+
+    If its text is empty, the summary has no line for it.
+    """
+
+    __slots__ = ("lines",)
+    lines: Sequence[str]
+
+    def __new__(cls, text: str, lines: Sequence[str]) -> Self:
+        """Let a text stand for some lines."""
+        line = super().__new__(cls, text)
+        line.lines = lines
+        return line
 
 
 def format_cluster_summary(
@@ -85,7 +112,7 @@ def truncate_lines(lines: Sequence[str], lines_max: int) -> list[str]:
     if len(lines) <= lines_max:
         return list(lines)
     kept = lines_max - 1
-    return [*lines[:kept], f"… {len(lines) - kept} more lines"]
+    return [*lines[:kept], Omitted(f"… {len(lines) - kept} more lines", lines[kept:])]
 
 
 def name_ranges(ranges: Iterable[tuple[TopicPartition, range]]) -> str:
