@@ -21,7 +21,8 @@ _FAULTS = "Inject and repair faults in a running cluster"
 COMMANDS_BY_JOB = {
     _DAILY: {
         "up": "cluster", "down": "cluster", "ps": "cluster", "logs": "cluster", "run": "cluster",
-        "status": "control", "top": "control", "wait": "faults", "topics": "topics", "groups": "groups",
+        "status": "control", "summary": "control", "top": "control", "wait": "faults",
+        "topics": "topics", "groups": "groups",
         "produce": "records", "consume": "records", "lost": "control", "duplicates": "control",
     },
     _TESTS: {"check": "check", "matrix": "matrix", "bench": "bench"},

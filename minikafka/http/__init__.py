@@ -25,7 +25,8 @@ Where to find the code
     the server                server.py, app.py, media.py, fields.py, openapi.py
     routes and their types    routes.py, route_table.py, structs.py, replica_structs.py
     state                     views.py, coordinator_queries.py, replica_routes.py, loss_routes.py,
-                              missed_routes.py, duplicate_routes.py, duplicate_causes.py, metrics.py
+                              missed_routes.py, duplicate_routes.py, duplicate_causes.py, metrics.py,
+                              summary_routes.py
     records                   partition_records.py, partition_reader.py, record_search.py,
                               record_schemas.py, write_checks.py
     changes                   actions.py, admin_routes.py, settings_routes.py

@@ -15,6 +15,7 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.overview import topic_state
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.routes import ApiRequest
+from minikafka.http.summary_routes import describe_likely_causes
 from minikafka.http.views import describe_topic
 
 SNAPSHOTS_MAX = 16
@@ -22,8 +23,8 @@ SNAPSHOTS_MAX = 16
 
 
 @contextmanager
-def translate_cluster_errors(call: ApiRequest) -> Iterator[None]:
-    """Convert the exceptions of a cluster method into HTTP errors."""
+def translate_cluster_errors(call: ApiRequest, *, is_wait: bool = False) -> Iterator[None]:
+    """Convert the exceptions of a cluster method into HTTP errors. The timeout of a wait has the likely causes."""
     try:
         yield
     except RuntimeError as error:
@@ -39,6 +40,8 @@ def translate_cluster_errors(call: ApiRequest) -> Iterator[None]:
         message = str(error).partition("\n")[0]
         if problem := call.cluster.overview(with_topics=False).quorum_problem:
             message = f"{message}; {problem}"
+        if is_wait:
+            message = "\n".join([message, *describe_likely_causes(call)])
         raise HttpError(GATEWAY_TIMEOUT, ErrorCode.REQUEST_TIMED_OUT, message) from error
     except OSError as error:
         message = f"the server cannot listen on its port: {error.strerror or type(error).__name__}"

@@ -176,7 +176,7 @@ async def _handle_fault_request(fault_class: type[Fault], call: ApiRequest) -> d
     is_serial = isinstance(fault, _SERIAL) and not isinstance(fault, Resume | WaitCall)
     lock: AbstractAsyncContextManager[None] = call.server.broker_lock if is_serial else nullcontext()
     async with lock:
-        with translate_cluster_errors(call):
+        with translate_cluster_errors(call, is_wait=isinstance(fault, WaitCall)):
             result = _apply_fault(fault, call)
             result = await result if isawaitable(result) else result
     if isinstance(fault, AddBroker | ElectLeader):

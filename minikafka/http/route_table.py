@@ -24,6 +24,7 @@ from minikafka.http.record_search import search_records
 from minikafka.http.replica_routes import get_replica_record, get_replicas
 from minikafka.http.replica_structs import ReplicaRecordBody, ReplicaRecordQuery, ReplicasBody, ReplicasQuery
 from minikafka.http.routes import ApiRequest, Route
+from minikafka.http.summary_routes import SummaryBody, SummaryQuery, get_summary
 
 _PARTITION = "/v1/topics/{topic}/partitions/{partition}/records"
 _REPLICAS = "/v1/topics/{topic}/partitions/{partition}/replicas"
@@ -49,6 +50,8 @@ async def get_events(call: ApiRequest) -> EventListener:
 _READING = (
     Route("GET", "/v1/cluster", "cluster", "Show the controller, the brokers, counts and the schema registry's URL.",
           views.get_cluster, structs.ClusterBody),
+    Route("GET", "/v1/summary", "summary", "Describe the cluster in a few lines, with the likely causes of a failure.",
+          get_summary, SummaryBody, query=SummaryQuery),
     Route("GET", "/v1/brokers", "brokers", "List the brokers.", views.get_brokers,
           structs.BrokersBody),
     Route("GET", "/v1/brokers/{broker}", "broker", "Show one broker.", views.get_broker,

@@ -31,7 +31,8 @@ _MARKS = {
 """How an answer says that it does not know a part."""
 _DENIAL = r"there is no (topic|group|partition|subject)|UNKNOWN_TOPIC|_NOT_FOUND|HTTP 404"
 _ALWAYS_ANSWER = (
-    r"Cluster\.(summary|status|overview)\(|minikafka (status|top)\b|GET (/v1/(cluster|brokers|events)|/metrics)$"
+    r"Cluster\.(summary|status|overview)\(|minikafka (status|summary|top)\b"
+    r"|GET (/v1/(cluster|summary|brokers|events)|/metrics)$"
 )
 _HISTORIES = r"\.(events|requests|connections)$|/v1/(requests|connections|groups/lag)$"
 """These list what has happened, which differs from state to state."""
@@ -52,6 +53,8 @@ _EXACT = {
     r"GET /v1/transactions$": lambda body: (
         _is_partial(body) or [each["transactional_id"] for each in body["transactions"]] == TRANSACTIONAL_IDS
     ),
+    r"GET /v1/summary$": lambda body: any("receipts-0" in cause for cause in body["causes"]) or body["doubts"],
+    r"minikafka status$": lambda printed: re.search("^(causes count=|unknown causes)", printed, re.MULTILINE),
     r"GET /v1/brokers$": lambda body: sum(each["leads"] != 0 for each in body["brokers"]) > 0,
     r"missed\?group=auditors": lambda body: body["missed"] or body["offline"],
     r"duplicates\?topic=orders": lambda body: body["count"] == DUPLICATES,

@@ -74,8 +74,9 @@ def test_groups_describe_uses_the_default_http_api_only_if_it_belongs_to_the_bro
         let_retention_overtake(terminal, "stats")
         assert "stats has missed 40 records" in project.run("groups describe stats")[1]
     with project.foreground(f"{TOPICS} --http-port off"):
-        assert errors_of_describe() == ""
+        unknown = errors_of_describe()
+        assert unknown.startswith("minikafka groups describe: missed records and likely causes are unknown: they need")
         with project.foreground(f"{TOPICS} --port 0 --http-port 8080 --input clicks=x"):
             post(terminal, "/v1/groups/reset-offsets", {"group": "stats", "topic": "clicks", "to": "latest"})
             assert "stats has missed" in project.run("lost --http http://127.0.0.1:8080")[1]
-            assert errors_of_describe() == ""
+            assert errors_of_describe() == unknown

@@ -12,6 +12,15 @@ from minikafka.cli.commands.shared import HTTP_SECONDS, command_config_option, h
 
 commands = Group()
 
+_servers_option = option(
+    "--bootstrap-servers",
+    "--bootstrap-server",
+    "-b",
+    "servers",
+    metavar="HOST:PORT,...",
+    help="Find the cluster by its brokers.",
+)
+
 
 @commands.command("status")
 @http_options
@@ -20,6 +29,20 @@ def show_cluster_status(url: str | None, timeout_s: float) -> int:
     from minikafka.cli.control import running_cluster
 
     return running_cluster.print_cluster_status(url, timeout_s)
+
+
+@commands.command("summary")
+@http_option
+@_servers_option
+@timeout_option(HTTP_SECONDS)
+def show_summary(**options: Any) -> int:
+    """Show the likely causes of a failure.
+
+    The topics, groups, clients and latest events follow, as in the report of a failed test.
+    """
+    from minikafka.cli.control.summary_command import print_summary
+
+    return print_summary(**options)
 
 
 @commands.command("lost")
@@ -34,14 +57,7 @@ def show_cluster_status(url: str | None, timeout_s: float) -> int:
     help="'json' prints the records as `produce` reads them, and exits with 0 if it has them all.",
 )
 @http_option
-@option(
-    "--bootstrap-servers",
-    "--bootstrap-server",
-    "-b",
-    "servers",
-    metavar="HOST:PORT,...",
-    help="Find the cluster by its brokers.",
-)
+@_servers_option
 @timeout_option(HTTP_SECONDS)
 def show_lost_records(**options: Any) -> int:
     """Show which acknowledged records are lost, and why.

@@ -27,7 +27,10 @@ def list_groups(target: Any) -> int:
 @_group_argument
 @connection_options
 def describe_group(target: Any, group: str) -> int:
-    """Show a group's members, committed offsets and lag."""
+    """Show a group's members, committed offsets and lag.
+
+    On a cluster of minikafka, the likely causes that concern the group follow.
+    """
     from minikafka.cli.data import group_commands
 
     return group_commands.describe_group(target, group)

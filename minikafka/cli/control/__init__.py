@@ -1,1 +1,1 @@
-"""The commands that call the HTTP API of a running cluster: `status`, `lost`, `duplicates`, faults and waits."""
+"""The commands that call the HTTP API of a running cluster: `status`, `summary`, `lost`, `duplicates`, faults and waits."""

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
+from minikafka.cli.data.likely_causes import fetch_likely_causes
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.known_clusters import Effect
@@ -136,7 +137,11 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
     with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
         now = fetch_cluster_snapshot(api, internal=True)
         losses, doubts = _fetch_losses(api)
+        causes, cause_doubts = fetch_likely_causes(api)
     unknown = {**now.unknown, **({"losses": doubts[0]} if doubts else {})}
+    if cause_doubts and not causes:
+        # What hides another part also hides its causes, and one sentence can name both.
+        unknown["causes"] = next(iter(unknown.values()), cause_doubts[0])
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else str(cluster["controller"])
     servers = cluster["bootstrap_servers"]
@@ -165,17 +170,26 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
         if rows and is_stdout_terminal():
             show_text("")
         _print_rows(columns, rows)
-    if not is_stdout_terminal():
+    if is_stdout_terminal():
+        _show_further_commands(len(partitions) - len(shown), len(causes), has_losses=bool(losses))
+    else:
+        show_lines([f"causes count={len(causes)}"] if causes else [])
         show_lines([*(f"unknown {part}" for part in unknown), f"console url={api.url}/"])
-    elif hidden := len(partitions) - len(shown):
-        show_text(f"\nTo see {format_count(hidden, 'internal partition')} too, run: minikafka top --once --internal")
-    if losses and is_stdout_terminal():
-        show_text("\nTo see the lost records and their causes, run: minikafka lost")
     for problem in filter(None, [*describe_halts(now), cluster.get("quorum_problem")]):
         print_to_stderr(Harm(f"minikafka status: {problem}"))
     for sentence in describe_unknown_parts(unknown):
         print_to_stderr(f"minikafka status: {sentence}")
     return 0
+
+
+def _show_further_commands(hidden_partitions: int, causes: int, *, has_losses: bool) -> None:
+    if hidden_partitions:
+        partitions = format_count(hidden_partitions, "internal partition")
+        show_text(f"\nTo see {partitions} too, run: minikafka top --once --internal")
+    if has_losses:
+        show_text("\nTo see the lost records and their causes, run: minikafka lost")
+    if causes:
+        show_text(f"\nTo see {format_count(causes, 'likely cause')} of a failure, run: minikafka summary")
 
 
 def _fetch_losses(api: ApiClient) -> tuple[Sequence[Mapping[str, Any]], Sequence[str]]:

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
-from contextlib import closing
 from functools import partial
 from typing import Any
 
-from minikafka.cli.data.missed_notes import mention_missed_records
+from minikafka.cli.data.group_notes import explain_group
 from minikafka.cli.data.positions import (
     describe_position,
     parse_position,
@@ -18,8 +16,6 @@ from minikafka.cli.data.positions import (
     warn_about_positions_outside_log,
 )
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
-from minikafka.cli.discovery.api_client import ApiClient
-from minikafka.cli.discovery.known_clusters import DEFAULT_HTTP
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,
@@ -35,18 +31,14 @@ from minikafka.cluster.admin.offset_reset import (
     refuse_offset_beyond_all_ends,
 )
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
-from minikafka.cluster.waits.group_view import Group, describe_negative_lag, read_group, read_groups_of_coordinator
-from minikafka.core.base.cluster_variables import HTTP_VARIABLE
+from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.lag import sum_lags
-from minikafka.core.base.words import escape_control_characters
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
 _OFFSETS_TOPIC = "__consumer_offsets"
-_GUESS_SECONDS = 2.0
-"""The time limit at an address that may belong to another program."""
 _SUMMARY = ("GROUP", "TYPE", "STATE", "MEMBERS", "LAG")
 
 
@@ -155,7 +147,7 @@ def _number_or_dash(value: int | None) -> str:
 
 
 def describe_group(target: ConnectionOptions, name: str) -> int:
-    """Show the state of a group, its offsets and lag, its members, and the records that it has missed."""
+    """Show the state of a group, its offsets and lag, its members, its missed records and its likely causes."""
     command = "minikafka groups describe"
 
     async def fetch_and_print(clients: ClusterClients) -> None:
@@ -183,34 +175,11 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
         if members:
             show_lines([""])
             print_aligned_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
-        if beyond := describe_negative_lag(group):
-            print_to_stderr(f"{command}: {escape_control_characters(beyond)}")
-        await asyncio.get_running_loop().run_in_executor(None, _mention_missed_records, command, clients, name)
+        await asyncio.get_running_loop().run_in_executor(None, explain_group, command, clients, group)
         if group.kind == "share":
             print_to_stderr(f"{command}: for the offsets of a share group, use kafka-share-groups.sh")
 
     return target.run_with_clients(command, fetch_and_print, effect="reads")
-
-
-def _mention_missed_records(command: str, clients: ClusterClients, name: str) -> None:
-    """Add what only the HTTP API of minikafka knows, if the cluster has one."""
-    addresses, options = clients.addresses, clients.options
-    if addresses.recorded is not None:
-        url = addresses.recorded.http_url
-    else:
-        guess = (addresses.declared and addresses.declared.http_url) or DEFAULT_HTTP
-        url = os.environ.get(HTTP_VARIABLE) or (None if addresses.is_named else guess)
-    if url is None:
-        return
-    is_known = addresses.recorded is not None
-    try:
-        with closing(ApiClient(command, url, options.timeout_s if is_known else _GUESS_SECONDS)) as api:
-            if is_known or api.describe_cluster()["cluster_id"] == clients.cluster.cluster_id:
-                servers = options.bootstrap_servers
-                mention_missed_records(api, [] if servers is None else ["--http", url], group=name)
-    except CommandFailed as error:
-        if is_known:  # any program, or none, can have another address
-            print_to_stderr(f"{command}: cannot tell whether the group has missed records: {error}")
 
 
 def delete_group(target: ConnectionOptions, name: str) -> int:

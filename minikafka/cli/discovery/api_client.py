@@ -109,4 +109,7 @@ def _error_from_response(command: str, status: int, value: Any) -> CommandFailed
     message = f"{error.get('name')}: {error.get('message')}"
     if status == 503:
         return Unavailable(command, message)
+    if status == 504:  # the likely causes of a failed wait follow its condition
+        condition, *causes = message.split("\n")
+        return CommandFailed(command, condition, causes)
     return (RouteUnknown if "there is no such path" in message else CommandFailed)(command, message)

@@ -1,10 +1,10 @@
-"""Exceptions that end a command with one line on stderr."""
+"""Exceptions that end a command with a message on stderr."""
 
 from __future__ import annotations
 
 import errno
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 from minikafka.cli.terminal.text import write_text
@@ -25,10 +25,12 @@ class CommandFailed(Exception):
 
     Args:
         command: e.g. `minikafka topics list`.
+        details: the lines that follow the message.
     """
 
-    def __init__(self, command: str, message: str) -> None:
+    def __init__(self, command: str, message: str, details: Sequence[str] = ()) -> None:
         self.command = command
+        self.details = details
         super().__init__(message)
 
 
@@ -69,7 +71,7 @@ def suppress_closed_pipe() -> Iterator[None]:
 
 
 def run_and_report_failures(command: Callable[[], int]) -> int:
-    """Return the exit code of a command; print an expected failure as one line."""
+    """Return the exit code of a command; print an expected failure as one line, followed by its details."""
     use_utf8_output()
     try:
         code = 0
@@ -82,7 +84,7 @@ def run_and_report_failures(command: Callable[[], int]) -> int:
         # Only line breaks go, because other spaces can be part of a name in a recommended command.
         lines = (line.strip(" \t\r") for line in str(error).split("\n"))
         message = shorten_message(" ".join(filter(None, lines)))
-        write_text(sys.stderr, f"{error.command}: {message}")
+        write_text(sys.stderr, "\n".join([f"{error.command}: {message}", *error.details]))
         return 2 if isinstance(error, UsageFailed) else 1
     except MemoryError:
         sys.stderr.write("minikafka: out of memory\n")

@@ -80,6 +80,16 @@ def escape_control_characters(text: str) -> str:
     return re.sub(_CONTROL, lambda match: ascii(match[0])[1:-1], text)
 
 
+def label_causes(causes: Sequence[str], doubts: Sequence[str]) -> list[str]:
+    """Return a line for each likely cause, and one for the first reason for which there may be more.
+
+    >>> label_causes(["a login failed"], ["no broker is running", "orders-0 has no leader"])
+    ['Likely cause: a login failed', 'Likely causes may be missing, because no broker is running']
+    """
+    lines = [f"Likely cause: {cause}" for cause in causes]
+    return [*lines, f"Likely causes may be missing, because {doubts[0]}"] if doubts else lines
+
+
 def shorten_message(text: str) -> str:
     """Leave out the middle of a huge word or text, which is the echo of a wrong value.
 

@@ -25,7 +25,7 @@ class HttpError(Exception):
     Args:
         status: HTTP status.
         code: the Kafka error that is closest.
-        message: one line: the problem, and the fix if there is one.
+        message: one line: the problem, and the fix if there is one. A failed wait adds a line for each likely cause.
         headers: additional response headers.
     """
 

@@ -1,0 +1,33 @@
+"""`minikafka summary`: the likely causes of a failure, and the state of a running cluster."""
+
+from __future__ import annotations
+
+from contextlib import closing
+
+from minikafka.cli.data.likely_causes import EARLIER_RELEASE
+from minikafka.cli.discovery.api_client import RouteUnknown
+from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
+from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
+from minikafka.cli.terminal.output import show_text
+from minikafka.cli.terminal.text import harm_if
+
+COMMAND = "minikafka summary"
+_ONLY_UP_KNOWS = (
+    "Only a cluster of `minikafka up` has a summary, because it follows the clients of all brokers in one process. "
+    "The brokers of `minikafka broker` and of Apache Kafka cannot do that."
+)
+
+
+def print_summary(url: str | None, servers: str | None, timeout_s: float) -> int:
+    """Show what `Cluster.summary` returns. A terminal highlights the likely causes."""
+    try:
+        with closing(find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)) as api:
+            api.describe_cluster()  # fails if another program has the address
+            summary = api.get("/v1/summary")
+    except ClusterUnreachable as error:
+        raise ClusterUnreachable(COMMAND, f"cannot know the likely causes. {_ONLY_UP_KNOWS} Here, {error}") from error
+    except RouteUnknown as error:
+        raise CommandFailed(COMMAND, EARLIER_RELEASE) from error
+    for line in summary["text"].split("\n"):
+        show_text(harm_if(line in summary["causes"], line))
+    return 0
