@@ -1,31 +1,36 @@
 """Public incidents of duplicates and broken order: the summary begins with the cause, and its cure works.
 
-Each incident is a function that returns its symptom. One test runs it as it was reported and reads the summary, and
-another runs it with the cure that the summary prints. The gate has neither Go nor Flink, so Python clients stand in
-for them.
+Each incident is a function that returns its symptom. One test runs it as it was reported and reads the summary, both
+in the report of a failed test and from `minikafka summary`. Another runs it with the cure that the summary prints. The
+gate has neither Go nor Flink, so Python clients stand in for them.
 """
 
 from __future__ import annotations
 
+import io
 import json
 import re
 import shutil
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, redirect_stdout
+from itertools import takewhile
 from typing import Any
 
 import pytest
 from confluent_kafka import Consumer, Message, Producer
 from kafka import KafkaProducer
 
-from minikafka import Cluster
+from minikafka import Cluster, HttpServer
+from minikafka.cli import main
+from minikafka.cluster.reports.summary import failure_report
 from tests.house.tree import ROOT
 from tests.support.patience import PATIENCE_S
 
 pytestmark = [pytest.mark.client, pytest.mark.long]
 
 KAFKAJS = ROOT / "build" / "node" / "node_modules" / "kafkajs"
+READINGS_MAX = 5
 
 
 @pytest.fixture
@@ -34,10 +39,26 @@ def cluster() -> Iterator[Cluster]:
         yield cluster
 
 
-def assert_summary_begins_with(summary: str, *patterns: str) -> None:
-    """Check that one of the first three lines matches all patterns."""
-    lines = summary.splitlines()[:3]
-    assert any(all(re.search(pattern, line) for pattern in patterns) for line in lines), summary
+def assert_summary_begins_with(cluster: Cluster, *patterns: str) -> None:
+    """Check that a failed test and `minikafka summary` begin alike, and that one of three lines matches all patterns.
+
+    A member's line counts the seconds until its removal, so the two are read again until no change falls between them.
+    """
+    with HttpServer(cluster) as server:
+        for _ in range(READINGS_MAX):
+            report = failure_report(cluster)
+            with redirect_stdout(io.TextIOWrapper(io.BytesIO(), "utf-8", write_through=True)) as stdout:
+                assert main(["summary", "--http", server.url]) == 0
+            printed = stdout.buffer.getvalue().decode()
+            if causes_in(report) == causes_in(failure_report(cluster)):
+                break
+    assert causes_in(printed) == causes_in(report)
+    assert any(all(re.search(pattern, line) for pattern in patterns) for line in causes_in(printed)[:3]), printed
+
+
+def causes_in(report: str) -> list[str]:
+    """Return the lines before the brokers, or before the fault rules of a failed test."""
+    return list(takewhile(lambda line: not line.startswith(("brokers up:", "fault rule:")), report.splitlines()))
 
 
 def kafkajs_program(name: str, **options: object) -> list[str]:
@@ -99,7 +120,7 @@ def test_summary_names_the_refused_send_that_later_ones_overtook(cluster: Cluste
     numbers = write_readings_through_an_outage(cluster, awaits_each_send=False)
     assert numbers != sorted(numbers)
     assert_summary_begins_with(
-        cluster.summary(), "client meter", "refused", "overtook", "order is broken", "Wait for the result of each send"
+        cluster, "client meter", "refused", "overtook", "order is broken", "Wait for the result of each send"
     )
 
 
@@ -129,9 +150,7 @@ def export_with_a_deadline(cluster: Cluster, *, resends: bool) -> list[bytes | N
 
 def test_summary_names_the_slow_write_that_was_sent_again(cluster: Cluster) -> None:
     assert export_with_a_deadline(cluster, resends=True) == [b"call-1", b"call-2", b"call-2"]
-    assert_summary_begins_with(
-        cluster.summary(), "client exporter wrote 1 duplicate", "slow", "wait for the result of a write"
-    )
+    assert_summary_begins_with(cluster, "client exporter wrote 1 duplicate", "slow", "wait for the result of a write")
 
 
 def test_waiting_for_the_outcome_stores_each_export_once(cluster: Cluster) -> None:
@@ -159,7 +178,7 @@ def erase_customers(cluster: Cluster, settings: dict[str, Any]) -> list[bytes | 
 def test_summary_names_the_clients_that_hash_keys_differently(cluster: Cluster) -> None:
     assert erase_customers(cluster, {})
     assert_summary_begins_with(
-        cluster.summary(),
+        cluster,
         "signup follows the hash murmur2",
         "eraser follows the hash CRC32",
         "partitioner=murmur2_random",
@@ -196,7 +215,7 @@ def finish_a_record_after_a_rebalance(cluster: Cluster, *, checks_assignment: bo
 def test_summary_names_the_former_owner_whose_commit_went_back(cluster: Cluster) -> None:
     assert finish_a_record_after_a_rebalance(cluster, checks_assignment=False) == 3
     assert_summary_begins_with(
-        cluster.summary(),
+        cluster,
         "went back from 4 to 1",
         "worker-b .* no longer had the partition",
         "only for partitions that are still assigned",
@@ -210,8 +229,9 @@ def test_committing_only_assigned_partitions_leaves_no_lag(cluster: Cluster) -> 
 # https://github.com/tulios/kafkajs/issues/1277
 
 
-def encode_slowly(cluster: Cluster, *, session_timeout_ms: int) -> tuple[int, str]:
-    """Return how often the only record was begun, which is at most twice, and the summary at that time."""
+@contextmanager
+def encoding_slowly(cluster: Cluster, *, session_timeout_ms: int) -> Iterator[int]:
+    """Yield how often the only record was begun, which is at most twice, while the encoder still runs."""
     cluster.create_topic("uploads")
     cluster.produce("uploads", "holiday.mov")
     with cluster.service(kafkajs_program("encoder", workMs=2_500, sessionTimeout=session_timeout_ms)) as encoder:
@@ -220,19 +240,20 @@ def encode_slowly(cluster: Cluster, *, session_timeout_ms: int) -> tuple[int, st
             return any(each.lag == 0 for group in cluster.groups() for each in group.offsets.values())
 
         cluster.wait_until(lambda: encoder.output.count("began 0") > 1 or is_committed())
-        return encoder.output.count("began 0"), cluster.summary()
+        yield encoder.output.count("began 0")
 
 
 def test_summary_names_the_handler_that_outlasts_its_session(cluster: Cluster) -> None:
-    attempts, summary = encode_slowly(cluster, session_timeout_ms=1_500)
-    assert attempts > 1
-    assert_summary_begins_with(
-        summary, "sent the same records again, in uploads-0", "no heartbeat", "raise session.timeout.ms"
-    )
+    with encoding_slowly(cluster, session_timeout_ms=1_500) as attempts:
+        assert attempts > 1
+        assert_summary_begins_with(
+            cluster, "sent the same records again, in uploads-0", "no heartbeat", "raise session.timeout.ms"
+        )
 
 
 def test_longer_session_lets_a_slow_handler_commit(cluster: Cluster) -> None:
-    assert encode_slowly(cluster, session_timeout_ms=60_000)[0] == 1
+    with encoding_slowly(cluster, session_timeout_ms=60_000) as attempts:
+        assert attempts == 1
 
 
 # https://github.com/immerok/recipes/issues/2
@@ -262,7 +283,7 @@ def read_results_of_a_restarted_job(cluster: Cluster, isolation_level: str) -> l
 def test_summary_names_the_sink_that_reads_aborted_records(cluster: Cluster) -> None:
     assert read_results_of_a_restarted_job(cluster, "read_uncommitted") == [b"monday", b"tuesday"] * 2
     assert_summary_begins_with(
-        cluster.summary(), "reads with read_uncommitted", "2 aborted records", "isolation.level=read_committed"
+        cluster, "reads with read_uncommitted", "2 aborted records", "isolation.level=read_committed"
     )
 
 
