@@ -3,6 +3,7 @@
 import { ignoreRepeats } from "./actions.js";
 import * as api from "./api.js";
 import { drawBrokers, loadBrokerFaults, startLinks } from "./brokers.js";
+import { Causes } from "./causes.js";
 import { startDialogs } from "./dialogs.js";
 import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
@@ -34,6 +35,7 @@ const PAUSED = `this page is out of date, because only ${LIVE_TABS_MAX} tabs of 
 const model = new Model();
 const timeline = new Timeline();
 const losses = new Losses();
+const causes = new Causes(paintSoon);
 const partitions = new Partitions(model);
 const records = new Records(model);
 // No event announces the changes of these views, so they keep asking while they are shown.
@@ -276,10 +278,12 @@ byId("skip").addEventListener("click", (event) => {
   event.preventDefault();
   byId("main").focus();
 });
+byId("causes").addEventListener("toggle", paintSoon);
 addEventListener("hashchange", route);
 matchMedia(NARROW).addEventListener("change", route);
 addEventListener("keydown", onKey);
 setInterval(() => {
+  if (view === "cluster" && model.connected) causes.refresh();
   if (model.resetIdleRates() || ((view in asking || view === "history") && !document.hidden)) paintSoon();
 }, TICK_MS);
 route();
