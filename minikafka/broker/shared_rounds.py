@@ -28,6 +28,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from minikafka.broker.clients.write import Write
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.net.turns import CallbackQueue
 from minikafka.broker.partition import Partition
@@ -82,6 +83,8 @@ class SharedRound:
         now_timestamp_ms: the wall-clock time of all appends. Each request had arrived by then.
         acks: one for all batches of each partition. Only the first batch of a partition is announced
             when it is appended; `replicate` announces the others.
+        open_write: what the history of clients keeps of the last request, if the next one may extend it. That
+            holds for consecutive requests without idempotence to one partition, which share their outcome.
     """
 
     def __init__(self, followers: InstantFollowers, turns: CallbackQueue, now_timestamp_ms: int) -> None:
@@ -89,6 +92,7 @@ class SharedRound:
         self._followers = followers
         self._turns = turns
         self.acks: dict[Partition, PendingAck] = {}
+        self.open_write: Write | None = None
 
     def try_join(self, acks: Sequence[PendingAck]) -> bool:
         """Take over the wait of a request, unless one of its partitions may not commit in this drain."""

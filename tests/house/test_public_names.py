@@ -14,8 +14,6 @@ import pytest
 
 from tests.house.tree import ROOT, modules, parsed, plant
 
-TYPE_VARIABLES = frozenset({"ParamSpec", "TypeVar", "TypeVarTuple"})
-
 
 def top_level(tree: ast.Module) -> list[ast.stmt]:
     """Return the statements of a module, including those inside `if` and `try`."""

@@ -35,7 +35,7 @@ from minikafka.broker.apis.produce_transactions import (
     has_transactional_batch,
     verify_transactions,
 )
-from minikafka.broker.apis.producer_writes import note_append, note_refusal
+from minikafka.broker.apis.producer_writes import end_open_write, note_append, note_refusal
 from minikafka.broker.apis.registry import CloseConnection, api_handler
 from minikafka.broker.clients.write import Write
 from minikafka.broker.context import RequestContext
@@ -201,6 +201,7 @@ def _append_and_respond(
     topics = request.topics
     if len(topics) != 1 or len(topics[0].partitions) != 1:
         topics = _deduplicate_partitions(topics)
+        end_open_write(context)  # this request may end its round, and have an outcome of its own
     for topic in topics:
         name = context.broker.image.topic_names.get(topic.topic_id or ZERO_ID) if topic.name is None else topic.name
         results = []
@@ -263,7 +264,7 @@ def _append_partition_batch(
     if config.compression_type != "producer":
         batch = _recompress_for_topic(batch, config)
     info = leader.append(batch, acks, now_timestamp_ms)
-    write = note_append(partition, batch, info, acks, context)
+    write = note_append(partition, batch, info, acks, now_timestamp_ms, context)
     if info.duplicate:
         _record_write_not_stored("duplicate", name, partition_data, context)
     else:

@@ -15,8 +15,15 @@ from minikafka.core.records.validate import parse_single_batch
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceResponse
 
 
-def note_append(partition: Partition, batch: Batch, info: AppendInfo, acks: int, context: RequestContext) -> Write:
+def note_append(
+    partition: Partition, batch: Batch, info: AppendInfo, acks: int, now_timestamp_ms: int, context: RequestContext
+) -> Write:
     """Note a batch that a leader has accepted. If its response gets an error later, so must the result."""
+    shared = context.shared_round
+    write = None if shared is None else shared.open_write
+    if write is not None and write.partition is partition.topic_partition and batch.producer_id < 0:
+        write.end = info.last_offset + 1
+        return write
     broker = context.broker
     sent_ms = (context.sent_ms or context.received_ms) - broker.clock.advanced_by_ms
     write = Write(
@@ -29,19 +36,31 @@ def note_append(partition: Partition, batch: Batch, info: AppendInfo, acks: int,
         broker.node_id,
         context.connection_record_id,
         batch.producer_id >= 0,
+        acks,
+        now_timestamp_ms,
         sent_ms,
     )
     if acks and context.writes is not None:
         context.writes.append(write)
     else:
         write.answered_ms = sent_ms
-    if events := broker.replicas.clients.writes.on_appended(write, batch, partition.log, is_retry=info.duplicate):
+    ledger = broker.replicas.clients.writes
+    if events := ledger.on_appended(write, batch, partition.log, is_retry=info.duplicate):
         broker.replicas.events.record(*events)
+    if shared is not None:
+        shared.open_write = None if write.is_idempotent or ledger.compares_batches else write
     return write
+
+
+def end_open_write(context: RequestContext) -> None:
+    """Make the next batch of a shared round a write of its own."""
+    if context.shared_round is not None:
+        context.shared_round.open_write = None
 
 
 def note_refusal(topic: str | None, data: ProducePartition, code: ErrorCode, context: RequestContext) -> None:
     """Note a batch that was not appended, if its producer may send it again."""
+    end_open_write(context)
     # A call within this process raises the error, and has nothing in flight.
     if topic is not None and code in RETRIABLE and (connection := context.connection_record_id):
         sent_ms = (context.sent_ms or context.received_ms) - context.broker.clock.advanced_by_ms

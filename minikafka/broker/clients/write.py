@@ -10,10 +10,13 @@ from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
 class Write(Struct, eq=False, gc=False):
     """A batch that a leader has stored, or has recognized as an idempotent retry.
 
+    Consecutive batches of a shared round can be one write.
+
     Attributes:
         end: the exclusive end of its offsets.
         epoch: the leader epoch of the stored batch. After a loss, other records have these offsets.
         connection: the id in `cluster.connections`; 0 within this process.
+        stored_ms: the time of the append on the cluster's wall clock.
         sent_ms: when the request began to wait for the broker, as far as the cluster knows.
         answered_ms: when the response reached the client; None until then.
         error_code: the error in the response.
@@ -29,6 +32,8 @@ class Write(Struct, eq=False, gc=False):
     broker: int
     connection: int
     is_idempotent: bool
+    acks: int
+    stored_ms: int
     sent_ms: int
     answered_ms: int | None = None
     error_code: int = 0

@@ -105,6 +105,11 @@ class WriteLedger:
             self._refusals = None
         return [each.event for each in overtakings]
 
+    @property
+    def compares_batches(self) -> bool:
+        """True if `on_appended` needs each batch, because one has failed."""
+        return self._refusals is not None
+
     def watch_refusals(self) -> Refusals:
         """Return the part that gets the refused batches."""
         if self._refusals is None:

@@ -54,6 +54,18 @@ def test_buffered_requests_share_a_round():
         assert count_rounds(kafka, client, [produce()] * 40) <= 5
 
 
+def test_history_of_clients_has_the_writes_of_a_round_in_their_order():
+    with Cluster() as kafka, connect(kafka) as client:
+        writes = async_cluster_and_thread_of(kafka)[0]._brokers.clients.writes.latest
+        before = len(writes)
+        results = exchange(client, [produce(0)] * 20 + [produce(1)] * 20 + [produce(0)] * 20)
+        noted = list(writes)[before:]
+        assert len(noted) <= 10
+        places = [(each.partition.partition, 0, offset) for each in noted for offset in range(each.start, each.end)]
+        assert places == results
+        assert {each.reason for each in kafka.duplicate_records("orders")} <= {"sent-again", "slow-response"}
+
+
 def test_round_on_a_single_replica_commits_all_of_its_requests():
     with Cluster(brokers=1) as kafka:
         kafka.create_topic("orders", partitions=2)
