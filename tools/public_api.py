@@ -27,7 +27,7 @@ MEMBERS = _table({
         wait_until wait_for_records client_settings fail_next lose_response produce add_broker retire_broker
         stop crash restart pause resume isolate replace_disk freeze_metadata thaw_metadata rotate_certificate
         create_topic delete_topic set_config reassign move_leader elect_leader coordinator move_coordinator compact
-        leader controller isr describe records lost_records committed_by missed_records duplicate_records log_bytes overview
+        leader controller isr describe records lost_records committed_by missed_records duplicate_records trace log_bytes overview
         status group groups summary
         wait_for_group wait_consumed wait_for_reader wait_for_leader wait_in_sync snapshot restore
         add_voter remove_voter allow deny set_quotas subscribe_client_metrics client_metrics stop_schema_registry

@@ -10,7 +10,7 @@ from typing import Any, Literal
 
 from msgspec import Struct, field, to_builtins
 
-from minikafka.harness.story import Story
+from minikafka.core.base.story import Story
 
 
 class Latency(Struct):

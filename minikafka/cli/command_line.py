@@ -23,7 +23,7 @@ COMMANDS_BY_JOB = {
         "up": "cluster", "down": "cluster", "ps": "cluster", "logs": "cluster", "run": "cluster",
         "status": "control", "summary": "control", "top": "control", "wait": "faults",
         "topics": "topics", "groups": "groups",
-        "produce": "records", "consume": "records", "lost": "control", "duplicates": "control",
+        "produce": "records", "consume": "records", "trace": "control", "lost": "control", "duplicates": "control",
     },
     _TESTS: {"check": "check", "matrix": "matrix", "bench": "bench"},
     "Work with a single broker and its files": {"broker": "cluster", "health": "cluster", "recover": "records"},

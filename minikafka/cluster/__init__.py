@@ -32,7 +32,7 @@ Where to find the code
     stored data           stored_folder.py, stored_start.py, stored_notes.py, importing/, snapshots/
     changes               admin/, faults/, client/, local_requests.py
     views and waits       overview.py, views/, replica_logs.py, lost_records.py, losses/, missed/, duplicates/, waits/,
-                          reports/, polling.py
+                          tracing/, reports/, polling.py
     beside the brokers    embedded_registry.py, load_balancer.py, services/, open_services.py,
                           lingering.py
     another Kafka         remote/

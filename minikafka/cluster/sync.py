@@ -239,6 +239,15 @@ class Cluster(Blocking):
 
         return Service(self._thread.call(self._cluster._service_host), self._thread, command, env, cwd)
 
+    def trace(self, text: str | bytes, topic: str | None = None) -> str:
+        """Return the history of each record that contains a text; see `AsyncCluster.trace`.
+
+        The brokers serve their clients during the search.
+        """
+        from minikafka.cluster.runtime.long_work import run_in_turns
+
+        return self._thread.run(run_in_turns(self._thread.call(self._cluster._trace_steps, text, topic))).text
+
     def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`.
 

@@ -1,10 +1,9 @@
-"""What `check`, `bench` and the command line share: child processes, input, stories and reports.
+"""What `check`, `bench` and the command line share: child processes, input and reports.
 
 `check` and `bench` may not import each other, so what both need is here. Start with
 `child_process.py`, which runs a command, reads its output and tracks its descendants, so that
-a kill reaches them too. `template.py` fills in the placeholders of input records. `story.py`
-formats the timed steps of a record's history, also for the simulator. The callers decide which
-faults to cause and how to judge a run.
+a kill reaches them too. `template.py` fills in the placeholders of input records. The callers
+decide which faults to cause and how to judge a run.
 
 `input_splitter.py` and `record_reader.py` are the only readers of record files, and `input_sources.py`
 applies them to `--input`. `schema_files.py` and `registry_client.py` register the schemas of such records.

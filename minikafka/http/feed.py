@@ -18,9 +18,9 @@ from minikafka.broker.event_history import FLOODING_KINDS
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.polling import cancel_and_wait
+from minikafka.cluster.runtime.long_work import run_in_turns
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base import events as history
-from minikafka.core.base.steps import Steps
 from minikafka.http.changes import Event, Offsets, build_changed_offsets_event, find_moved_watermarks, read_offsets
 from minikafka.http.cluster_state import ClusterState, read_cluster_state
 from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order
@@ -219,9 +219,7 @@ class EventFeed:
         """Send the offsets that have moved since the last poll."""
         async with self._refreshing:
             before = self._offsets
-            self._offsets = now = self._without_deleted_topics(
-                await _run_yielding_to_event_loop(read_offsets(self._brokers))
-            )
+            self._offsets = now = self._without_deleted_topics(await run_in_turns(read_offsets(self._brokers)))
             moved: list[Event] = []
             if not all(listener.offsets for listener in self._listeners):
                 moved += find_moved_watermarks(before, now)
@@ -261,17 +259,6 @@ class EventFeed:
             for listener in self._listeners:
                 listener.enqueue_event(None)
             self._listeners.clear()
-
-
-async def _run_yielding_to_event_loop[T](steps: Steps[T]) -> T:
-    """Do each step in a turn of the event loop of its own, and return the result."""
-    while True:
-        try:
-            next(steps)
-        except StopIteration as done:
-            result: T = done.value
-            return result
-        await asyncio.sleep(0)
 
 
 def _with_timestamp(time_ms: int, event: Event) -> Event:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import closing
-from functools import lru_cache, partial
+from functools import partial
 from typing import Any
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
@@ -17,26 +17,13 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.structs import SchemaChoiceBody
 from minikafka.schema_registry.errors import RegistryError
-from minikafka.schema_registry.record_decoding import (
-    Decoder,
-    PayloadWithSchemaId,
-    build_payload_decoder,
-    split_schema_id,
-)
 from minikafka.schema_registry.record_encoding import NoJson, build_payload_encoder
 from minikafka.schema_registry.record_values import SchemaMismatch
 from minikafka.schema_registry.records import StoredSchema
 from minikafka.schema_registry.registry_server import PausingThread
-from minikafka.schema_registry.schema_limits import enforce_work_limit
-from minikafka.schema_registry.schema_reading import SchemaReader
 from minikafka.schema_registry.schema_topic import SCHEMAS_TOPIC, SchemaTopic
 from minikafka.schema_registry.state import RegistryState
-from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT
-from minikafka.schema_registry.whole_schema import SchemaWithReferences
-from minikafka.schema_registry.write_rules import find_write_rule
-
-_DECODERS_MAX = 64
-_PARTS = ("key", "value")
+from minikafka.schema_registry.stored_decoding import StoredSchemaDecoder, schema_with_references, split_keys_and_values
 
 
 class _ManagementCluster:
@@ -70,14 +57,14 @@ class RecordSchemas:
     def __init__(self, cluster: AsyncCluster) -> None:
         self._cluster = cluster
         self._topic = SchemaTopic(_ManagementCluster(cluster))
-        self._decoder_of = lru_cache(_DECODERS_MAX)(build_payload_decoder)
+        self._decoder = StoredSchemaDecoder()
 
     async def decode_records(self, records: Sequence[Any], *, dates_as_text: bool = False) -> list[dict[str, Any]]:
         """Return `decoded_key` and `decoded_value` for records with `key`, `value`, `headers`."""
-        parts = [split_schema_id(name, getattr(record, name), record.headers) for record in records for name in _PARTS]
+        parts = split_keys_and_values(records)
         decoded: list[Any] = parts
         if any(parts):
-            decode = partial(self._decode_keys_and_values, parts=parts, dates_as_text=dates_as_text)
+            decode = partial(self._decoder.decode, parts=parts, dates_as_text=dates_as_text)
             decoded = await self._run_on_registry_state(decode)
         return [
             {"decoded_key": key, "decoded_value": value} for key, value in zip(decoded[::2], decoded[1::2], strict=True)
@@ -94,7 +81,7 @@ class RecordSchemas:
             stored = _require_version(state, choice.subject, choice.version)
             try:
                 return build_payload_encoder(
-                    _schema_with_references(state, stored),
+                    schema_with_references(state, stored),
                     choice.message,
                     refuse_unbounded_patterns=True,
                     native_json=choice.native_json,
@@ -144,38 +131,6 @@ class RecordSchemas:
         except RegistryError as error:
             message = f"{error.message}; retry later, or use no schemas"
             raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message) from error
-
-    def _decode_keys_and_values(
-        self, state: RegistryState, parts: Sequence[PayloadWithSchemaId | None], *, dates_as_text: bool
-    ) -> list[Any]:
-        stored: dict[int | str, list[StoredSchema]] = {}
-        decoders: dict[int | str, Decoder] = {}
-
-        def decode_part(name: int | str, data: bytes) -> dict[str, Any] | None:
-            if name not in stored:
-                is_id = isinstance(name, int)
-                stored[name] = state.find_by_id(DEFAULT_CONTEXT, int(name)) if is_id else state.find_by_guid(str(name))
-            if not stored[name]:
-                return None
-            schema = stored[name][0]
-            about = {"schema_id": schema.id, "type": schema.schema_type}
-            try:
-                if name not in decoders:
-                    decoders[name] = self._decoder_of(
-                        _schema_with_references(state, schema), dates_as_text=dates_as_text
-                    )
-                return {**about, "json": decoders[name](data)}
-            except (ValueError, RegistryError) as error:
-                return {**about, "error": f"cannot decode the data: {error!s:.300}"}
-
-        with enforce_work_limit():
-            return [None if part is None else decode_part(part.schema, part.data) for part in parts]
-
-
-def _schema_with_references(state: RegistryState, schema: StoredSchema) -> SchemaWithReferences:
-    references = SchemaReader(state).referenced_texts(schema)
-    rule = find_write_rule(schema.rule_set, schema.metadata, [schema.schema, *references.values()])
-    return SchemaWithReferences(schema.id, schema.schema_type, schema.schema, tuple(references.items()), rule)
 
 
 def _require_version(state: RegistryState, subject: str, version: int | None) -> StoredSchema:

@@ -21,6 +21,7 @@ from msgspec.structs import asdict
 
 from minikafka.broker.net.http.errors import CONFLICT, UNAVAILABLE, HttpError
 from minikafka.cluster.internals import admin_of, waits_of
+from minikafka.cluster.tracing.wanted import forms_in_json
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import DecodedRecord
@@ -74,9 +75,7 @@ async def search_records(call: ApiRequest) -> dict[str, Any]:
 
 def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], bool]:
     """Return a function that finds a text, in any case, in what the console shows of a record."""
-    # In JSON, quotes have a backslash. The console shows a space after each colon.
-    escaped = json.dumps(text, ensure_ascii=False)[1:-1]
-    forms = dict.fromkeys(form.casefold() for form in (text, escaped, text.replace('": ', '":')))
+    forms = dict.fromkeys(form.casefold() for form in forms_in_json(text))
 
     # Only the whole word finds tombstones, or else each of its letters would.
     finds_tombstones = text.casefold() == "null"

@@ -6,7 +6,16 @@ from typing import Any
 
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http import actions, admin_routes, fault_routes, partition_records, settings_routes, structs, views
+from minikafka.http import (
+    actions,
+    admin_routes,
+    fault_routes,
+    partition_records,
+    settings_routes,
+    structs,
+    trace_routes,
+    views,
+)
 from minikafka.http.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
 from minikafka.http.duplicate_routes import DuplicatesBody, DuplicatesQuery, get_duplicates
 from minikafka.http.feed import EventListener
@@ -133,6 +142,13 @@ _DATA = (
           "Append one record, optionally encoded with schemas.", partition_records.append_record,
           structs.PlacedBody, body=structs.SingleRecordBody, errors=(404, 409, 504),
           seconds=None),
+    Route("GET", "/v1/trace", "trace", "Tell what has happened to each record that contains a text.",
+          trace_routes.get_trace, trace_routes.TraceBody, query=trace_routes.TraceQuery, errors=(404,), seconds=None),
+    Route("GET", "/v1/trace/progress", "trace_progress", "Show how far a running trace has got.",
+          trace_routes.get_trace_progress, trace_routes.TraceProgressBody, query=trace_routes.TraceQuery),
+    Route("GET", "/v1/topics/{topic}/partitions/{partition}/history", "record_history",
+          "Tell what has happened to the record at an offset.", trace_routes.get_record_history,
+          trace_routes.HistoryBody, query=trace_routes.HistoryQuery, errors=(404,)),
     Route("POST", "/v1/topics/{topic}/search", "search",
           "Read or search the records of all partitions, one slice for each request.",
           search_records, structs.FoundBody, body=structs.SearchBody, errors=(404, 409)),

@@ -28,6 +28,7 @@ from minikafka.http.lag_history import LagHistory
 from minikafka.http.structs import Fields, Id, Positive, openapi_description
 
 if TYPE_CHECKING:
+    from minikafka.cluster.tracing.search import Progress
     from minikafka.http.record_schemas import RecordSchemas
 
 Kind: TypeAlias = Literal["data", "text", "events"]
@@ -167,6 +168,7 @@ class ServerState:
         answered: number of responses, by route and status.
         snapshots: the snapshots by id, beginning with the one that was used least recently.
         snapshot_count: number of snapshots so far, and the id of the last one.
+        traces: the running ones, by their text and topic.
     """
 
     cluster: AsyncCluster
@@ -176,6 +178,7 @@ class ServerState:
     answered: dict[tuple[str, int], int] = field(default_factory=dict)
     snapshots: dict[int, ClusterSnapshot] = field(default_factory=dict)
     snapshot_count: int = 0
+    traces: dict[tuple[bytes, str | None], Progress] = field(default_factory=dict)
     lag: LagHistory = field(default_factory=LagHistory)
 
     @cached_property

@@ -56,6 +56,16 @@ class SchemaCluster(Protocol):
         """Create a topic."""
 
 
+def replay_record(state: RegistryState, record: Any) -> None:
+    """Apply a record of the topic to a state."""
+    try:
+        decoded = decode_record(record.key, record.value, record.timestamp_ms)
+    except msgspec.MsgspecError, UnicodeError, RecursionError:
+        return  # another program wrote it; Confluent's registry skips it, too
+    if decoded is not None:
+        state.replay(decoded)
+
+
 class SchemaTopic:
     """Reads the topic into a state and appends to it.
 
@@ -177,12 +187,7 @@ class SchemaTopic:
             fetched = await client.fetch(SCHEMAS_TOPIC, 0, self._position, max_wait_ms=0, max_bytes=_BYTES)
             for record in fetched.records:
                 self._last = record
-                try:
-                    decoded = decode_record(record.key, record.value, record.timestamp_ms)
-                except msgspec.MsgspecError, UnicodeError, RecursionError:
-                    continue  # another program wrote it; Confluent's registry skips it, too
-                if decoded is not None:
-                    self.state.replay(decoded)
+                replay_record(self.state, record)
             before = self._position
             self._position = fetched.next_offset
             if not before < fetched.next_offset < fetched.high_watermark:

@@ -252,3 +252,14 @@ def test_tombstone_reaches_the_partition_of_its_key(
     page.select_option("#partitioner", "librdkafka")
     page.click("#produce [type=submit]")
     page.wait_for_selector(f"#produced:text('Sent to partition {zlib.crc32(b'7') % 4}')")
+
+
+def test_open_record_shows_its_history_as_text(page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]) -> None:
+    kafka.create_topic("orders")
+    for _ in range(2):
+        kafka.client(client_id="<b>shop</b>").produce("orders", 0, [b"one coffee"])
+    opened(page, up, "records/orders")
+    page.click("#records details[data-offset='1'] summary")
+    page.wait_for_selector(".record-history >> text=a duplicate of orders-0 offset 0")
+    assert "written by <b>shop</b> with acks=all" in page.inner_text(".record-history")
+    shot("history")

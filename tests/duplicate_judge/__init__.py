@@ -6,6 +6,6 @@ programs in tests/support/line_producers and line_consumers, and pipelining_prod
 GroupMember.java here.
 
 accounts.py keeps what the clients report and what the schedule did to them. write_truth.py and read_truth.py derive
-the truth from that and from the log. wording.py reads the summary, verdicts.py and details.py compare, and runs.py
-plays one seed.
+the truth from that and from the log. wording.py reads the summary, verdicts.py and details.py compare, traces.py does the same
+for `trace`, and runs.py plays one seed.
 """

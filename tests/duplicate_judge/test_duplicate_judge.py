@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.clients import refusals
+from minikafka.broker.clients import refusals, stints
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.cluster.duplicates import finder
 from minikafka.cluster.reports.repeated_delivery import RepeatReport
@@ -32,6 +32,7 @@ PLANTED_BUGS = {
     "a late response counts as a good one": ("wrong reason", WriteLedger, "trouble_of", ignore_held_responses),
     "the lowest partition has the first record": ("wrongly listed", finder, "_in_order_of_writes", keep_order),
     "every repeat is a slow member": ("false cause (slow)", RepeatReport, "_find_reason", blame_the_poll_interval),
+    "the first member keeps its stint": ("is not named", stints, "_is_same", lambda *_: True),
     "no batch is overtaken": ("lacks the cause 'overtaken'", refusals.Refusals, "on_stored", lambda *_: []),
 }
 """A part of what the judge must report, and what replaces a function."""

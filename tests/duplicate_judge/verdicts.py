@@ -17,10 +17,13 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import partial
+from random import Random
 
 from tests.duplicate_judge import details, wording, write_truth
 from tests.duplicate_judge.read_truth import GroupTruth
+from tests.duplicate_judge.traces import TraceVerdict
 
+_TRACED_VALUES = 4
 INCIDENTS = ("duplicates", "redeliveries", "reorderings")
 
 
@@ -66,10 +69,20 @@ class Verdict:
                 steps = [(m and m.name, act, places.get(str(what), what)) for m, act, what in group.entries]
                 self.story.append(f"{group.name}: {steps}")
                 self._judge_group(GroupTruth(group, places), places)
+            self._judge_traces(topic, [group for group in groups if group.topic is topic], places)
         self.counts["likely causes"] += len(self._claims)
         for claim in self._claims:
             if self.plan.is_correct or claim not in self._true_claims:
                 self.problems.append(f"false cause ({claim.kind}): {claim.line}")
+
+    def _judge_traces(self, topic, groups, places):
+        """Judge some values of each kind: any, aborted ones, and those that a group has got twice."""
+        draws, verdict = Random(topic.situation), TraceVerdict(self.cluster, topic, groups)
+        repeated = [value for group in groups for value, count in Counter(group.values()).items() if count > 1]
+        for values in (list(places), sorted(topic.aborted), repeated):
+            verdict.judge(draws.sample(values, min(len(values), _TRACED_VALUES)))
+        self.problems += verdict.problems
+        self.counts += verdict.counts
 
     def _confirm(self, kind, subject, find_mistake=lambda claim: None):
         """Accept the summary's lines of a kind about a topic or a group, and return them."""

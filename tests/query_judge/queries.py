@@ -37,6 +37,7 @@ _ARGUMENTS = {
     "broker": [2],
     "broker_id": [2],
     "count": [END],
+    "text": ["st-order", "first-invoice", "lost-receipt"],
     "subject": ["late-subject"],
     "listener": ["PLAINTEXT"],
     "client": ["confluent-kafka"],
@@ -161,8 +162,10 @@ def _run(words: list[str]) -> Answer:
     with redirect_stdout(out), redirect_stderr(err):
         code = main(words)
     printed, complaint = (stream.buffer.getvalue().decode() for stream in (out, err))
-    # These commands exit with 1 if they have found something, which is an answer.
-    has_failed = code != 0 and (words[0] not in ("lost", "duplicates") or f"minikafka {words[0]}:" in complaint)
+    # These commands exit with 1 for one of their answers.
+    has_failed = code != 0 and (
+        words[0] not in ("lost", "duplicates", "trace") or f"minikafka {words[0]}:" in complaint
+    )
     return Answer(has_failed, complaint if has_failed else printed + complaint, printed)
 
 

@@ -19,6 +19,7 @@ _NO_ENDS = (
     r'(lag|high_watermark|last_stable_offset)"?[=:](None|null|-\s)|records unknown|"(offline|unavailable)":\[[^\]]'
     r'|leader"?[=:](None|null|none)|partition_leader\{.*\} -1|\s-\s+-\s|\s-\n'
 )
+_NOT_TRACED = r"Not searched: \w+-\d+, which has no running leader"
 _LOG_OF_BROKER_1 = r'replica_states=\{1: |orders-0: .*? b1\[|"logs":\[\{"broker":1,'
 """The short log of a former leader is true if the answer says whose it is."""
 _MARKS = {
@@ -59,6 +60,10 @@ _EXACT = {
     r"missed\?group=auditors": lambda body: body["missed"] or body["offline"],
     r"duplicates\?topic=orders": lambda body: body["count"] == DUPLICATES,
     r"minikafka duplicates( orders)?$": lambda printed: f"orders has {DUPLICATES:,} duplicates" in printed,
+    r"\.trace\(st-order|minikafka trace st-order": lambda text: re.search(
+        rf"(?s)offset 0, value first-order.*auditors has missed.*offset {len(VALUES) - 1}, value last-order|{_NOT_TRACED}",
+        text,
+    ),
     r"consume orders": lambda printed: printed.encode().split() == VALUES,
     r"topics list": lambda printed: printed.split() == TOPICS,
     r"groups list": lambda printed: printed.split() == GROUPS,
@@ -102,6 +107,8 @@ def _problems_of_content(query: Query, answer: Answer, healthy: Answer, state: S
         missing = [fact for fact in facts if fact in expected and fact not in words]
         # A query about groups mentions only the topics of these groups.
         mark = _MARKS["groups" if part == "topics" and "group" in query.name else part]
+        if "trace" in query.name:
+            mark += f"|{_NOT_TRACED}|its commit is unknown"
         if part == "ends" and state.former_leader == 1:
             mark += f"|{_LOG_OF_BROKER_1}"
         if missing and (state.is_available or not re.search(mark, answer.text)):

@@ -16,7 +16,7 @@ from minikafka.check.input.input_records import build_input_records
 from minikafka.check.observation.application_run import KafkaUsage
 from minikafka.check.simulated.application_trial import run_application
 from minikafka.check.simulated.simulated_application import TrialSetup
-from minikafka.harness.story import STORY_LINES_MAX
+from minikafka.core.base.story import STORY_LINES_MAX
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 

@@ -27,8 +27,8 @@ from minikafka.bench.run.load import LoadClient
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.number_ranges import NumberRanges
+from minikafka.core.base.story import Story, sort_by_time
 from minikafka.core.base.words import format_count, format_list
-from minikafka.harness.story import Story, sort_by_time
 
 LATE_PART_MAX = 0.05  # with more late records, the cluster did not get the planned load
 CPU_PART_MAX = 0.9  # an event loop can use only one core, so it is then nearly saturated

@@ -9,12 +9,15 @@ The brokers of a cluster share one `ClientHistory`, and give it each fact once. 
 The only decision of a broker that depends on the history is the short wait in OffsetFetch. Design notes 0037 and 0041
 explain the rules.
 
+Where to find the code
+----------------------
+
     history.py                the owner, which receives the facts; start here
     fetch_follower.py         what it does with a fetch
     commit_follower.py        what it does with a commit
     connections.py            what one connection has done, and the consumers behind connections
     whose connection?         claims.py, claim_table.py, ownership.py
-    what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, record_sets.py
+    what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, stints.py, record_sets.py
     why was it sent again?    handovers.py, departures.py
     what became of a write?   writes.py, write.py, refusals.py
     coordinator_watcher.py    lets a service find its own clients

@@ -141,7 +141,11 @@ class GroupHistory:
 
 
 def _content(progress: GroupProgress) -> object:
-    return progress.committed, progress.rewind, [(trail.content(), trail.handovers) for trail in progress.trails]
+    return (
+        progress.committed,
+        progress.rewind,
+        [(trail.content(), trail.handovers, len(trail.stints)) for trail in progress.trails],
+    )
 
 
 def _without_undone_deletions(after: GroupProgress, before: GroupProgress, base: GroupProgress | None) -> GroupProgress:

@@ -5,7 +5,7 @@ A group that is dropped to make room stays in `forgotten` for as long as its coo
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
@@ -164,6 +164,14 @@ class GroupLedger:
         """Let a group that a test has left open go back to the snapshot, because another client takes it over."""
         if name in self._left_open:
             self._put_back(name, self._left_open.pop(name))
+
+    def begin_stints(self, consumer: Consumer, partitions: Iterable[tuple[TopicId, int]], now_ms: int) -> None:
+        """Note that a member has got partitions, so that what it is sent no longer counts for its former member id."""
+        known = self.groups[consumer.group].progress
+        for progress in (known[key] for key in partitions if key in known):
+            progress.catch_up()
+            for trail in progress.trails:
+                trail.stints.on_assigned(consumer, now_ms)
 
     def on_committed(self, progress: GroupProgress, producer_id: ProducerId | None) -> None:
         """Note that a client has committed, which shows that its group is in use, perhaps in a transaction."""
@@ -341,5 +349,8 @@ def _continue_after_restore(group: GroupHistory, saved: GroupHistory, restoratio
         for trail in progress.trails:
             trail.deleted = {} if former is None else dict(former.possible_trails()[0].deleted)
             trail.handovers = () if former is None else former.possible_trails()[0].handovers
+            trail.stints[:] = [
+                each for each in trail.stints if not each.tenure or each.tenure.member_id in group.members
+            ]
             if trail.tenure is not None and (group.name, trail.tenure.member_id) not in restoration.members:
                 trail.tenure = None

@@ -275,6 +275,9 @@ class ClientHistory:
         self.ledger.claims.on_assigned(member.consumer, existing, now_ms)
         if is_new:
             self.ledger.group(key[0]).changed_ms = now_ms
+            self.ledger.begin_stints(
+                member.consumer, [(image.topics[each.topic].topic_id, each[1]) for each in existing], now_ms
+            )
         for partition in () if is_new else existing:
             progress = self.ledger.group(key[0]).progress.get((image.topics[partition.topic].topic_id, partition[1]))
             asked = None if progress is None else progress.asked

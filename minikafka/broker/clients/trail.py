@@ -15,6 +15,7 @@ from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Reading
 from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
+from minikafka.broker.clients.stints import Stints
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 
 DeletionReason: TypeAlias = Literal["retention", "delete-records"]
@@ -89,6 +90,7 @@ class Trail:
             had already passed over them.
         known_from: nothing is known below it, because of an earlier run of the cluster or of `forgotten`.
         tenure: the member that has the position; None for a consumer with `assign()`.
+        stints: which members were sent which of the records.
         sought: from where its consumer has last sought back to, up to where it had been.
         uncommitted_from: the lowest offset since which its connections read with read_uncommitted.
         forgotten: the offsets whose gaps were too many to keep.
@@ -117,6 +119,7 @@ class Trail:
     forgotten: range = range(0)
     tenure: Tenure | None = None
     handovers: tuple[Handover, ...] = ()
+    stints: Stints = field(default_factory=Stints)
     sought: range = range(0)
     uncommitted_from: float = inf
     change_count: int = 0
@@ -132,6 +135,7 @@ class Trail:
             offered={producer: list(pieces) for producer, pieces in self.offered.items()},
             deleted=dict(self.deleted),
             skips=self.skips.copy(),
+            stints=self.stints.duplicate(),
         )
 
     def content(self) -> object:
@@ -165,6 +169,7 @@ class Trail:
                 if self.handovers and cursor < self.handovers[-1].end and reading is self.reading:
                     self._note_resent((cursor, reading.end, reading.epoch))
                 self.sent.add(cursor, reading.end, reading.epoch)
+                self.stints.sent_to(reading).add(cursor, reading.end, reading.epoch)
                 heappush(self.pending, (cursor, reading.end, reading.epoch))
                 self.cursors[reading], self.highest = reading.end, max(self.highest, reading.end)
             if reading is self.reading:
@@ -213,6 +218,7 @@ class Trail:
             self._hand_over(claim.consumer.tenure, offset, past.rewind)
         else:
             self._note_seek(offset, past)
+        self._follow_stint(claim.consumer, reading, offset, past)
         if not keeps_records:
             self.pending, self.lowest, self.highest = [], offset, offset
         self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
@@ -230,6 +236,13 @@ class Trail:
         if handover.may_have_a_cause:
             self.handovers = (*self.handovers[1 - HANDOVERS_MAX :], handover)
 
+    def _follow_stint(self, consumer: Consumer, reading: Reading, offset: Offset, past: Past) -> None:
+        rewind = (
+            past.rewind if past.rewind is not None and past.rewind.offset <= offset < past.rewind.previous else None
+        )
+        is_behind_commit = self.has_position and offset < min(past.committed or 0, self.end)
+        self.stints.follow(consumer, reading, rewind, has_sought=is_behind_commit)
+
     def _note_seek(self, offset: Offset, past: Past) -> None:
         if offset < (past.committed or 0) or offset < self.end:
             self.sought = range(offset, max(self.highest, past.committed or 0))
@@ -238,6 +251,8 @@ class Trail:
         """Follow one of its readings to another offset."""
         self._explain_jump(self.end, move, past)
         self._note_seek(move.offset, past)
+        if reading is self.reading and self.stints and (consumer := self.stints[-1].consumer) is not None:
+            self._follow_stint(consumer, reading, move.offset, past)
         self._go_to(reading, move.offset)
 
     def adopt(self, claim: Claim, reading: Reading, predecessors: list[Reading], move: Move, past: Past) -> None:
@@ -251,20 +266,26 @@ class Trail:
         self._go_to(reading, reading.start)
         for each in (*predecessors, reading):
             if each.connection.has_left and each is not reading:  # a former process has not handed its records on
-                self.sent |= each.sent()
+                self._add_sent(each)
             else:
+                self.stints.follow(claim.consumer, each)
                 self.credit(each)
         self.catch_up()
 
     def credit(self, reading: Reading) -> None:
         """Count all that a connection was sent as pending."""
         self._forget_below(reading.known_from)
-        sent = reading.sent()
-        self.pending = sorted(RecordSet(self.pending) | sent)
-        self.sent |= sent
+        self.pending = sorted(RecordSet(self.pending) | self._add_sent(reading))
         self.highest = max(self.highest, reading.end)
         if reading in self.cursors:
             self.cursors[reading] = reading.end
+
+    def _add_sent(self, reading: Reading) -> RecordSet:
+        sent = reading.sent()
+        for piece in sent - self.sent:
+            self.stints.sent_to(reading).add(*piece)
+        self.sent |= sent
+        return sent
 
     def drop_pending_from(self, offset: Offset) -> None:
         """Drop the records that a consumer has asked for again, and cannot get."""
@@ -374,6 +395,7 @@ class Trail:
         if gaps:
             self.forgotten = range(self.forgotten.start if self.forgotten else gaps[0].start, gaps[-1].stop)
         self.known_from = offset
+        self.stints.forget_below(offset)
         self.confirmed, self.sent = self.confirmed.between(offset, inf), self.sent.between(offset, inf)
         self.deleted = {key: each.between(offset, inf) for key, each in self.deleted.items()}
         self.pending = sorted(RecordSet(self.pending).between(offset, inf))

@@ -8,7 +8,7 @@ from dataclasses import replace
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.judging.application_anomalies import ApplicationAnomaly
 from minikafka.check.observation.application_run import ApplicationRun, RunStep
-from minikafka.harness.story import STORY_LINES_MAX, Story, format_timestamped_lines
+from minikafka.core.base.story import STORY_LINES_MAX, Story, format_timestamped_lines
 
 _SENTENCES = {
     "stored": "{text} stored {record} as {position}",

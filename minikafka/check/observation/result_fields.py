@@ -11,7 +11,7 @@ from functools import lru_cache
 from typing import Any
 
 from minikafka.check.observation.results import RECEIVER, AppResult
-from minikafka.harness.story import clip_text
+from minikafka.core.base.story import clip_text
 
 KEY = "key"
 """The field with the key of a record, or with the method and the path of a request."""

@@ -22,6 +22,16 @@ _servers_option = option(
 )
 
 
+_servers_option = option(
+    "--bootstrap-servers",
+    "--bootstrap-server",
+    "-b",
+    "servers",
+    metavar="HOST:PORT,...",
+    help="Find the cluster by its brokers.",
+)
+
+
 @commands.command("status")
 @http_options
 def show_cluster_status(url: str | None, timeout_s: float) -> int:
@@ -67,6 +77,23 @@ def show_lost_records(**options: Any) -> int:
     from minikafka.cli.control.lost_command import print_losses
 
     return print_losses(**options)
+
+
+@commands.command("trace")
+@argument("text", metavar="TEXT", help="A part of a record's key or value.")
+@option("--topic", "-t", metavar="TOPIC", help="Search only this topic. Default: all but the internal ones.")
+@http_option
+@_servers_option
+@timeout_option(HTTP_SECONDS)
+def show_trace(**options: Any) -> int:
+    """Show what has happened to a record.
+
+    For each record that contains TEXT, show who wrote it, and which members of each group it was sent to. The exit code
+    is 1 if no record matches.
+    """
+    from minikafka.cli.control.trace_command import print_trace
+
+    return print_trace(**options)
 
 
 @commands.command("duplicates")

@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 from minikafka.check.judging.findings import Finding, labelled_cause_and_fixes, summarize_findings
 from minikafka.check.judging.verdict import WITHOUT_FAULTS, Verdict
 from minikafka.cli.terminal.text import printable, text_width, wrap_line
+from minikafka.core.base.story import STORY_LINES_MAX
 from minikafka.core.base.words import format_count, format_list
-from minikafka.harness.story import STORY_LINES_MAX
 
 ROWS_MAX = 23
 """The next prompt takes the last of 24 rows."""

@@ -5,12 +5,13 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Mapping
 from functools import cached_property
+from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from minikafka.broker.clients.write import Write
     from minikafka.broker.clients.writes import Trouble, WriteLedger
-    from minikafka.core.base.ids import Offset
+    from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId
     from minikafka.core.log.partition_log import PartitionLog
 
 
@@ -43,13 +44,19 @@ class WriteIndex:
         self._logs = logs
 
     @cached_property
-    def in_order(self) -> list[StoredWrite]:
-        """The batches that the logs still have, in the order of their writes."""
+    def _ranks(self) -> dict[Write, int]:
         ledger = self._ledger
         latest = {each: None for each in ledger.latest if each.partition.topic == self._topic}
         older = {each: None for each in ledger.suspects() if each.partition.topic == self._topic and each not in latest}
+        writes = [*sorted(older, key=attrgetter("sent_ms")), *latest]
+        return {write: rank for rank, write in enumerate(writes, -len(older))}
+
+    @cached_property
+    def in_order(self) -> list[StoredWrite]:
+        """The batches that the logs still have, in the order of their writes."""
+        ledger = self._ledger
         stored: dict[tuple[int, Offset], StoredWrite] = {}
-        for rank, write in enumerate([*sorted(older, key=lambda each: each.sent_ms), *latest], -len(older)):
+        for write, rank in self._ranks.items():
             if not self._is_in_log(write):
                 continue
             key, trouble = (write.partition.partition, write.end), ledger.trouble_of(write)
@@ -82,3 +89,22 @@ class WriteIndex:
         ends, writes = self._by_partition[partition]
         index = bisect_right(ends, offset)
         return writes[index] if index < len(writes) and writes[index].write.start <= offset else None
+
+    def attempts(self, topic_id: TopicId, partition: int, epoch: LeaderEpoch, offset: Offset) -> list[Write]:
+        """Return the write of a record and its idempotent retries, also if the log has lost the record."""
+        writes = self._by_epoch.get((topic_id, partition, epoch), [])
+        first = bisect_right(writes, offset, key=attrgetter("end"))
+        if first == len(writes) or writes[first].start > offset:
+            return []
+        return writes[first : bisect_right(writes, writes[first].end, key=attrgetter("end"))]
+
+    def rank_of(self, write: Write) -> int:
+        """Return the place of a write in the order of the topic's writes; negative if that is forgotten."""
+        return self._ranks[write]
+
+    @cached_property
+    def _by_epoch(self) -> dict[tuple[TopicId, int, LeaderEpoch], list[Write]]:
+        epochs: dict[tuple[TopicId, int, LeaderEpoch], list[Write]] = {}
+        for write in sorted(self._ranks, key=attrgetter("end")):
+            epochs.setdefault((write.topic_id, write.partition.partition, write.epoch), []).append(write)
+        return epochs

@@ -13,12 +13,13 @@ from typing import NamedTuple
 
 from minikafka.broker.clients.group_history import GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
-from minikafka.broker.clients.handovers import Handover, Rewind, Tenure
+from minikafka.broker.clients.handovers import Handover, Tenure
 from minikafka.broker.clients.record_sets import ReadBudget, RecordSet, offsets_in_log, readable_records
 from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.log_sample import LogSample
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
+from minikafka.cluster.reports.departure_words import DEPARTURES, explain_rewind
 from minikafka.cluster.reports.summary import Cause, name_ranges, truncate_lines
 from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.core.base.ids import Offset, TopicPartition
@@ -27,32 +28,6 @@ from minikafka.core.base.words import format_client, format_count, format_member
 _LINES_MAX = 4
 _READ_BYTES_MAX = 4 << 20
 _STUCK_FETCHES = 3
-_TOLERATE = "make the handler idempotent"
-_WHYS = {
-    "killed": (
-        "disconnected without leaving the group, as a killed process does",
-        f"Close the consumer before it exits, or {_TOLERATE}",
-    ),
-    "slow": (
-        "took longer than max.poll.interval.ms for the records of one poll",
-        "Raise max.poll.interval.ms, or take fewer records in one poll",
-    ),
-    "silent": (
-        "stayed connected, but sent no heartbeat until its session expired",
-        "If a slow handler blocks the heartbeats, send them from the handler, or raise session.timeout.ms",
-    ),
-    "unreachable": (
-        "lost contact with the coordinator until its session expired",
-        f"Raise session.timeout.ms, or {_TOLERATE}",
-    ),
-    "late": ("was removed, because it did not take part in a rebalance in time", "Poll more often"),
-    "uncommitted": ("left the group without a commit", "Commit after processing, and before closing the consumer"),
-    "low": (
-        "had committed the offset of its last record, which is one too low, as at every handover",
-        "Commit that offset plus 1",
-    ),
-}
-_IN_ORDER = "Commit only for partitions that are still assigned, and never below an earlier commit"
 
 
 class _Partition(NamedTuple):
@@ -189,29 +164,13 @@ def _describe_repeats(group: str, why: str, repeats: Sequence[_Repeat]) -> str:
     )
     formers, successors = [each.former for each in handovers], _name_members([each.successor for each in handovers])
     if (rewind := handovers[-1].rewind) is not None:
-        cause, cure = _explain_rewind(rewind)
+        cause, cure = explain_rewind(rewind)
         cause = f"after {_name_members(formers)} had got them, {cause}"
     else:
-        cause, cure = _WHYS[why]
+        cause, cure = DEPARTURES[why]
         cause = f"{'each of ' * (len({each.member_id for each in formers}) > 1)}{_name_members(formers)} {cause}"
     return Cause(
         f"{fact}, so they may have been processed twice: {cause}, and {successors} got them again. {cure}", group
-    )
-
-
-def _explain_rewind(rewind: Rewind) -> tuple[str, str]:
-    """Return why an offset went back, and the cure."""
-    change, committer = f"the committed offset went back from {rewind.previous} to {rewind.offset}", rewind.committer
-    if rewind.kind == "lost":
-        return f"{change}, because a new coordinator lacked the last commit", f"To tolerate that, {_TOLERATE}"
-    if rewind.kind == "reset":
-        return f"{change}, because {format_client(committer.client_id)} reset it", f"For a replay, {_TOLERATE}"
-    name = f"a transaction of {format_client(committer.client_id)}"
-    if committer.member_id:
-        name = f"member {format_member(committer.client_id, committer.member_id)}"
-    return (
-        f"{change}, by a commit of {name}{'' if committer.has_partition else ', which no longer had the partition'}",
-        _IN_ORDER,
     )
 
 
@@ -226,7 +185,7 @@ def _describe_rewinds(group: str, partitions: Sequence[GroupProgress]) -> list[s
     if not rewinds:
         return []
     (partition, rewind), *others = sorted(rewinds.items(), key=lambda item: item[0])
-    cause, cure = _explain_rewind(rewind)
+    cause, cure = explain_rewind(rewind)
     likewise = f", and likewise in {name_some([str(each) for each, _ in others])}" if others else ""
     effect = "The next member gets those records again, so they may be processed twice"
     return [Cause(f"group {group}: in {partition}, {cause}{likewise}. {effect}. {cure}", group)]

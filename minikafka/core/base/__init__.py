@@ -18,5 +18,5 @@ Start with `ids.py`, `errors.py` and `config.py`, which nearly every module impo
     users' input           arguments.py, plain_values.py, placeholders.py, properties.py,
                            cluster_variables.py, text_files.py, regex/
     sets of offsets        number_ranges.py, lag.py
-    text for users         words.py, extras.py
+    text for users         words.py, story.py, extras.py
 """

@@ -416,18 +416,16 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
         """Return the cause and the setting."""
         return self._describe_loss("records", 2)
 
-    def cause(self) -> str:
-        """Return the words for the reason."""
-        return self._describe_cause(self.count)
-
-    def _describe_cause(self, count: int) -> str:
+    def cause(self, count: int | None = None) -> str:
+        """Return the words for the reason, about all records or about `count` of them."""
+        count = self.count if count is None else count
         if not self.is_hidden:
             return reasons.describe_loss_cause(self.reason, self.broker, self.previous, count)
         cause = reasons.describe_loss_cause(self.reason, self.broker, self.previous, 1)
         return f"a transaction marker is lost, because {cause}"
 
     def _describe_loss(self, records: str, count: int) -> str:
-        cause = self._describe_cause(count)
+        cause = self.cause(count)
         if self.reason == "returned":
             return f"got {records} back: {cause}"
         return f"lost {records}: {cause}" + (f"; prevent this with {self.setting}" if self.setting else "")

@@ -1,9 +1,11 @@
 // One record: its line, and all of it after a click.
 
+import { get, topicPath } from "./api.js";
 import { count, h, moment, pill } from "./dom.js";
 import { openReset } from "./reset.js";
 
 const SHORT = 300;
+const TIME_WIDTH = "12:00:03.120".length;
 const STYLED_MAX = 100_000;
 const TOKENS = /"(?:[^"\\]|\\.)*"|\[\s*]|{\s*}|[[\]{},:]|[^\s"[\]{},:]+/g;
 export const TYPES = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
@@ -21,9 +23,24 @@ export function makeRecord(topic, record, text) {
       makePreview(record.key, record.decoded_key, text, "key"),
       value));
   details.addEventListener("toggle", () => {
-    if (details.childElementCount === 1) details.append(makeDetails(topic, record, text));
+    if (details.childElementCount === 1) details.append(makeDetails(topic, record, text), h("div", { class: "record-history" }));
+    if (details.open) showHistory(details.lastElementChild, topic, record);
   });
   return details;
+}
+
+/** Fill an element with what has happened to a record so far. */
+async function showHistory(element, topic, { partition, offset }) {
+  const about = (text) => h("p", { class: "about" }, text);
+  element.replaceChildren(about("History: loading…"));
+  try {
+    const { text } = await get(topicPath(topic, `/partitions/${partition}/history?offset=${offset}`));
+    const steps = text.split("\n").flatMap((line) => [
+      h("span", { class: "time" }, line.slice(0, TIME_WIDTH).trim()), h("span", {}, line.slice(TIME_WIDTH).trim())]);
+    element.replaceChildren(about("History, in the cluster's time zone"), h("div", { class: "steps" }, ...steps));
+  } catch (error) {
+    element.replaceChildren(about(`History: unknown, because ${error.message}`));
+  }
 }
 
 function plainText(value, decoded) {

@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
+from minikafka.core.base.story import STORY_LINES_MAX, Story, clip_text, format_timestamped_lines
 from minikafka.faults import Crash, NetworkPartition, Pause, Restart, listed, named
-from minikafka.harness.story import STORY_LINES_MAX, Story, clip_text, format_timestamped_lines
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 

@@ -15,7 +15,7 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import read_options
 from minikafka.check.checking import run_check_and_write_reports
-from minikafka.harness.story import STORY_LINES_MAX
+from minikafka.core.base.story import STORY_LINES_MAX
 from tests.house.tree import ROOT
 
 pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")

@@ -7,7 +7,7 @@ import pytest
 from minikafka.check.judging.application_anomalies import find_anomalies
 from minikafka.check.judging.record_story import format_record_history
 from minikafka.check.observation.application_run import ApplicationRun, KafkaUsage, Position, RunStep
-from minikafka.harness.story import STORY_LINES_MAX
+from minikafka.core.base.story import STORY_LINES_MAX
 
 ORDER = Position("orders", 1, 12)
 

@@ -10,7 +10,7 @@ from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.verdict import Verdict
 from minikafka.cli.experiments.check_screen import fit_verdict_to_screen
 from minikafka.cli.terminal.text import wrap_line
-from minikafka.harness.story import format_timestamped_lines
+from minikafka.core.base.story import format_timestamped_lines
 
 LATE = "if the program takes up unfinished records after some time, add --late SECONDS"
 BAD_RECORD = (

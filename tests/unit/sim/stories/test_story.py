@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.story import STORY_LINES_MAX
 from minikafka.faults import Crash, FailedStart, Pause, Restart
-from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, build_fault_step
 from minikafka.sim.stories.story import describe_relevant_steps

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from operator import itemgetter
 from typing import TypeAlias
 
 STORY_LINES_MAX = 15
 
 Story: TypeAlias = list[tuple[float | None, str]]
-"""Seconds since the start of the run, or None for a line about its end, and a sentence."""
+"""A time in seconds, or None for a step that has none, and a sentence."""
 
 
 def sort_by_time(story: Story) -> Story:
@@ -18,14 +18,16 @@ def sort_by_time(story: Story) -> Story:
     return [*sorted(timed, key=itemgetter(0)), *(step for step in story if step[0] is None)]
 
 
-def format_timestamped_lines(story: Story, ending: Iterable[str] = ()) -> list[str]:
+def format_timestamped_lines(
+    story: Story, ending: Iterable[str] = (), format_time: Callable[[float], str] = "{:.3f} s".format, width: int = 9
+) -> list[str]:
     """Return a story as text, followed by lines without a time.
 
     >>> format_timestamped_lines([(1.5, "worker was killed")], ["order-7 has no result"])
     ['  1.500 s  worker was killed', '           order-7 has no result']
     """
     steps = [*story, *((None, text) for text in ending)]
-    return [f"{'' if at_s is None else f'{at_s:.3f} s':>9}  {text}" for at_s, text in steps]
+    return [f"{'' if at_s is None else format_time(at_s):>{width}}  {text}" for at_s, text in steps]
 
 
 def clip_text(text: str, length_max: int) -> str:

@@ -1,0 +1,165 @@
+"""The steps of a record in each group: the members that it was sent to, and its commit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, NamedTuple
+
+from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
+from minikafka.cluster.reports.departure_words import DEPARTURES, explain_rewind
+from minikafka.cluster.waits.group_misses import GroupMisses, find_misses
+from minikafka.cluster.waits.group_view import Group, read_group
+from minikafka.cluster.waits.local_groups import LocalGroups
+from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.steps import Steps
+from minikafka.core.base.words import format_client, format_count, format_member, name_some
+
+if TYPE_CHECKING:
+    from minikafka.broker.clients.group_progress import GroupProgress
+    from minikafka.broker.clients.stints import Stint
+    from minikafka.cluster.brokers import Brokers
+    from minikafka.cluster.missed.missed_range import MissedRange
+    from minikafka.cluster.tracing.search import Match
+    from minikafka.cluster.tracing.write_steps import State
+
+GROUPS_MAX = 10
+"""A record's history has the groups that were used last."""
+
+
+class _Facts(NamedTuple):
+    """What a group has committed and missed. `group` is None while its coordinator is unavailable."""
+
+    group: Group | None
+    misses: GroupMisses
+
+
+class GroupSteps:
+    """Describes what the groups have done with some records."""
+
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self._ledger = brokers.clients.ledger
+        self._facts: dict[str, _Facts] = {}
+
+    def sentences(self, match: Match, state: State) -> Steps[list[str]]:
+        """Return the sentences of all groups that read the record's partition."""
+        key, ledger = (match.topic_id, match.partition.partition), self._ledger
+        names = [
+            name
+            for name, group in ledger.groups.items()
+            if key in group.progress or match.partition.topic in group.subscriptions
+        ]
+        lines: list[str] = []
+        for name in sorted(names[-GROUPS_MAX:]):
+            if name in ledger.groups:
+                lines += self._of_group(name, ledger.groups[name].progress.get(key), match, state)
+            yield
+        if others := names[:-GROUPS_MAX]:
+            lines.append(f"(left out: {format_count(len(others), 'group')} that {_were(others)} used less recently)")
+        if forgotten := list(ledger.forgotten):
+            lines.append(f"the cluster has dropped the history of {name_some(forgotten)}, which may have been sent it")
+        elif not names and state == "readable":
+            lines.append("the cluster knows no group that reads it")
+        return lines
+
+    def _of_group(self, name: str, progress: GroupProgress | None, match: Match, state: State) -> Iterator[str]:
+        group, misses = self._facts_of(name)
+        offset = match.record.offset
+        if group is not None and group.kind == "share":
+            yield f"share group {name} reads its topic, but the cluster does not follow the records of share groups"
+            return
+        trails = [] if progress is None else self._ledger.trails_of(progress)
+        answers = [
+            [stint for stint in trail.stints if _was_sent(stint, match, is_aborted=state == "aborted")]
+            for trail in trails
+        ]
+        is_crowded = progress is not None and progress.is_crowded
+        deliveries = list(self._describe_deliveries(name, answers, is_crowded=is_crowded))
+        yield from deliveries
+        is_unseen = is_crowded or any(offset < each.known_from for each in trails)
+        if is_unseen and not deliveries:
+            yield f"the cluster has no history of what it has sent to group {name} at this offset"
+        if match.loss is not None and offset < match.loss[1].commits.get(name, 0):
+            yield f"group {name} had committed it before it was lost"
+        if state not in ("readable", "hidden", "open"):
+            return
+        committed = None if group is None else group.committed.get(match.partition)
+        if missed := _range_with(match, misses.certain):
+            yield f"group {name} has missed the records at this offset: {missed.cause}"
+        elif missed := _range_with(match, misses.uncertain):
+            yield f"group {name} may have missed it: {misses.describe_uncertainty()}"
+        elif group is None:
+            yield f"the coordinator of group {name} is unavailable, so its commit is unknown"
+        elif committed is not None and offset < committed:
+            yield f"group {name} has committed it; its offset is {committed}"
+        elif deliveries or is_unseen:
+            yield f"group {name} has not committed it"
+        else:
+            yield f"still waiting for group {name}, which {'was not sent it yet' if group.members else 'has no members'}"
+
+    def _facts_of(self, name: str) -> _Facts:
+        if name not in self._facts:
+            group = None
+            with suppress(KafkaError):
+                group = read_group(LocalGroups(self._brokers.logs), name)
+            self._facts[name] = _Facts(group, find_misses(self._brokers, name, REPORT_BYTES_MAX))
+        return self._facts[name]
+
+    def _describe_deliveries(self, name: str, answers: Sequence[Sequence[Stint]], *, is_crowded: bool) -> Iterator[str]:
+        """Describe the stints of all possible trails. One is certain if each trail has it."""
+        stints = max(answers, key=len, default=())
+        others = {_name(stint): stint for answer in answers for stint in answer}
+        stints = [*stints, *(stint for own, stint in others.items() if own not in map(_name, stints))]
+        is_repeat = False
+        for stint, following in zip(stints, [*stints[1:], None], strict=False):
+            times = sum(_name(each) == _name(stint) for each in stints[: stints.index(stint) + 1])
+            is_sure = not is_crowded and all(
+                sum(_name(each) == _name(stint) for each in own) >= times for own in answers
+            )
+            verb = ("sent" if is_sure else "may have been sent") + " again" * is_repeat
+            sentence = f"{verb} to group {name}, {_name(stint)}"
+            if is_repeat and stint.has_sought:
+                sentence += ", which went back behind the committed offset"
+            elif is_repeat and stint.rewind is not None:
+                sentence += f", after {explain_rewind(stint.rewind)[0]}"
+            if not is_sure:
+                sentence += "; several connections have its client id"
+            yield sentence
+            if is_sure and following is not None and (departure := self._describe_departure(stint, following)):
+                yield departure
+            is_repeat |= is_sure
+
+    def _describe_departure(self, stint: Stint, following: Stint) -> str | None:
+        tenure = stint.tenure
+        if tenure is None or following.tenure is tenure or following.rewind is not None or following.has_sought:
+            return None
+        if tenure.departure is None or tenure.departed_ms > following.began_ms:
+            return f"{_name(stint)} lost the partition before it had committed the record"
+        why: str = tenure.departure
+        if tenure.has_exceeded_poll_interval(self._brokers.hosting.clock.unadvanced_monotonic_ms()):
+            why = "slow"
+        elif why == "left":
+            return f"{_name(stint)} left the group before it had committed the record"
+        return f"{_name(stint)} {DEPARTURES[why][0]}"
+
+
+def _was_sent(stint: Stint, match: Match, *, is_aborted: bool) -> bool:
+    if is_aborted and stint.readings and stint.readings[-1].connection.is_read_committed:
+        return False  # the client drops it
+    return not stint.sent.gaps_within(match.record.offset, match.record.offset + 1, match.epoch)
+
+
+def _name(stint: Stint) -> str:
+    if stint.tenure is not None:
+        return f"member {format_member(stint.tenure.client_id, stint.tenure.member_id)}"
+    return "an unknown member" if stint.consumer is None else format_client(stint.consumer.client_id)
+
+
+def _range_with(match: Match, ranges: Sequence[MissedRange]) -> MissedRange | None:
+    own = (each for each in ranges if (each.topic, each.partition) == match.partition)
+    return next((each for each in own if each.start_offset <= match.record.offset < each.end_offset), None)
+
+
+def _were(items: Sequence[object]) -> str:
+    return "was" if len(items) == 1 else "were"

@@ -1,0 +1,121 @@
+"""The steps of a record in its log: the write, its transaction, its loss and its duplicates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Literal, TypeAlias
+
+from minikafka.cluster.duplicates.finder import find_duplicates
+from minikafka.cluster.views.partition_state import Record
+from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.story import Story
+from minikafka.core.base.words import format_client, name_some
+
+if TYPE_CHECKING:
+    from minikafka.broker.clients.write import Write
+    from minikafka.broker.clients.writes import WriteLedger
+    from minikafka.cluster.brokers import Brokers
+    from minikafka.cluster.duplicates.write_index import WriteIndex
+    from minikafka.cluster.tracing.search import Match
+
+State: TypeAlias = Literal["readable", "lost", "gone", "unknown", "unreplicated", "open", "aborted", "hidden"]
+
+_STATES: Mapping[State, str] = {
+    "gone": "no longer in the log, because it was deleted or truncated during the search",
+    "unknown": "its partition has lost its leader during the search, so its state is unknown",
+    "unreplicated": "not yet on all in-sync replicas, so no consumer gets it",
+    "open": "its transaction is open, so a consumer with read_committed does not get it yet",
+    "aborted": "its transaction was aborted, so a consumer with read_committed does not get it",
+    "hidden": "an earlier transaction is open, so a consumer with read_committed does not get it yet",
+}
+_RETRIES_MAX = 3
+
+
+def state_of(brokers: Brokers, match: Match) -> State:
+    """Return what has become of a record in its log."""
+    if match.loss is not None:
+        return "lost"
+    offset, image = match.record.offset, brokers.view.image()
+    if match.topic_id not in image.topic_names:
+        return "gone"
+    (committed,) = brokers.logs.of_partitions(match.partition.topic, [match.partition.partition])
+    if committed is None or (log := committed.log) is None:
+        return "unknown"
+    if not log.log_start_offset <= offset < log.log_end_offset or log.epochs.epoch_of(offset) != match.epoch:
+        return "gone"
+    if offset >= committed.end:
+        return "unreplicated"
+    if match.producer_id is not None:
+        if not committed.without_aborted(committed.read(offset, 1, "read_uncommitted")[:1], offset):
+            return "aborted"
+        entry, markers = log.producers.entries.get(match.producer_id), log.producers.transactions.unreplicated
+        start = None if entry is None else entry.transaction_start
+        undecided = [
+            first for first, marker in markers.items() if first <= offset < marker and first not in committed.outcomes
+        ]
+        if (start is not None and start <= offset and start not in committed.outcomes) or any(
+            committed.read(first, 1, "read_uncommitted")[0].producer_id == match.producer_id
+            for first in undecided
+            if first >= committed.start
+        ):
+            return "open"
+    return "readable" if offset < committed.stable_end else "hidden"
+
+
+def write_steps(ledger: WriteLedger, writes: WriteIndex, match: Match, state: State) -> Story:
+    """Return who has written a record, what the brokers have responded, and what has become of it."""
+    attempts = writes.attempts(match.topic_id, match.partition.partition, match.epoch, match.record.offset)
+    story: Story = [(None, "its write is older than the cluster's history, so its writer is unknown")]
+    if attempts:
+        first, *retries = attempts
+        acks = "all" if first.acks == -1 else first.acks
+        writer = f"written by {first.client_id or format_client(None)} with acks={acks}"
+        story = [(first.stored_ms / 1000, f"{writer}; {_describe_response(ledger, first)}")]
+        story += [(None, f"({len(retries) - _RETRIES_MAX} more retries)")] * (len(retries) > _RETRIES_MAX)
+        story += [
+            (each.stored_ms / 1000, f"its idempotent retry was not stored again; {_describe_response(ledger, each)}")
+            for each in retries[-_RETRIES_MAX:]
+        ]
+    if match.producer_id is not None and state in ("readable", "hidden"):
+        story.append((None, "its transaction was committed"))
+    if match.loss is not None:
+        event = match.loss[0].event
+        cause = event.cause(1)
+        story.append((None, f"lost: {cause}" + (f"; prevent this with {event.setting}" if event.setting else "")))
+    elif state != "readable":
+        story.append((None, _STATES[state]))
+    return story
+
+
+def _describe_response(ledger: WriteLedger, write: Write) -> str:
+    broker, trouble = f"broker {write.broker}", ledger.trouble_of(write)
+    if write.acks == 0:
+        return f"{broker} stored it, and sent no response"
+    if trouble == "unacknowledged":
+        if write.answered_ms is None or write.error_code == ErrorCode.NETWORK_EXCEPTION:
+            return f"{broker} stored it, but the client got no acknowledgement"
+        return f"{broker} stored it, but responded with {ErrorCode(write.error_code).name}"
+    if write.answered_ms is None:
+        return f"{broker} stored it, and the client has no response yet"
+    delay = f" after {(write.answered_ms - write.sent_ms) / 1000:.1f} s" if trouble else ""
+    return f"{broker} acknowledged it{delay}"
+
+
+def duplicate_steps(matches: Sequence[Match], writes: Mapping[str, WriteIndex]) -> Iterator[tuple[Match, str]]:
+    """Yield a sentence for each copy among some readable matches, and one for each record that has copies."""
+    for topic in dict.fromkeys(each.partition.topic for each in matches):
+        own = {
+            (each.partition.partition, each.record.offset): each for each in matches if each.partition.topic == topic
+        }
+        records = [Record(topic, number, *own[number, offset].record[:4], ()) for number, offset in sorted(own)]
+        copies: dict[tuple[int, int], list[str]] = {}
+        for duplicate in find_duplicates(records, None, writes[topic]):
+            copy, first = duplicate.record, duplicate.first
+            copies.setdefault((first.partition, first.offset), []).append(_name(copy))
+            yield own[copy.partition, copy.offset], f"a duplicate of {_name(first)}: {duplicate.cause}"
+        for place, names in copies.items():
+            yield own[place], f"stored again as {name_some(names)}"
+
+
+def _name(record: Record) -> str:
+    return f"{record.topic}-{record.partition} offset {record.offset}"
