@@ -22,16 +22,6 @@ _servers_option = option(
 )
 
 
-_servers_option = option(
-    "--bootstrap-servers",
-    "--bootstrap-server",
-    "-b",
-    "servers",
-    metavar="HOST:PORT,...",
-    help="Find the cluster by its brokers.",
-)
-
-
 @commands.command("status")
 @http_options
 def show_cluster_status(url: str | None, timeout_s: float) -> int:
