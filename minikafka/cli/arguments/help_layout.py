@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 import click
 from rich.panel import Panel
 
-from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.cli.terminal.text import create_console, terminal_width
 
 _WIDTH_MIN = 50
@@ -22,7 +21,7 @@ _NAME_WIDTH_MAX = 22
 
 
 class Overview(NamedTuple):
-    """How the help of the root command fits on one screen. Scripts read the full help from a pipe.
+    """How the help of the root command fits on one screen.
 
     Attributes:
         described: the titles of the panels that keep a summary for each command.
@@ -59,7 +58,7 @@ def format_help(context: click.Context, panels: Mapping[str, str] = {}, overview
     for paragraph in _help_paragraphs(command):
         is_example = paragraph.startswith(" ")
         blocks.append(paragraph if is_example else "\n".join(_wrap(paragraph, width)))
-    if overview is not None and is_stdout_terminal():
+    if overview is not None:
         return "\n".join([blocks[0], "", *blocks[1:], "", _render_overview(sections, overview, width)])
     return "\n\n".join([*blocks, _render_panels(sections, width)])
 

@@ -61,7 +61,7 @@ def _paused_garbage_collection() -> Iterator[None]:
 @_defined_options(UP_OPTIONS, UpOptions())
 @click.pass_context
 def bring_cluster_up(context: click.Context, /, **options: Any) -> int:
-    """Start a cluster, in the foreground or with -d in the background.
+    """Start a cluster in the foreground, or in the background (-d).
 
     When the cluster is ready, this prints bootstrap.servers=HOST:PORT,... and http=URL, and
     schema.registry.url=URL if there is a schema registry. For example:
@@ -98,7 +98,7 @@ def stop_detached_cluster(timeout: float) -> int:
 
 @commands.command("ps")
 def list_detached_clusters() -> int:
-    """List the clusters of your projects, with their directories, addresses and health."""
+    """List your projects' clusters, with their addresses and health."""
     from minikafka.cli.detached import project_commands
 
     return project_commands.list_detached_clusters()

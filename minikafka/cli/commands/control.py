@@ -191,7 +191,8 @@ def clear_faults(url: str | None, timeout_s: float) -> int:
 @option("--broker", type=Number(int, 0), help="Apply the fault only to requests to this broker.")
 @option("--group", help="Apply the fault only to requests for this group.")
 @option("--client-id", help="Affect only clients with this client.id.")
-@option("--times", type=Number(int, 1), help="Number of requests to affect. Default: no limit.")
+@option("--times", type=Number(int, 1), help="Number of requests to affect. Default: no limit, or 1 with --nth.")
+@option("--nth", type=Number(int, 1), metavar="N", help="Start with the Nth matching request, counting from 1.")
 @option(
     "--chance-percent",
     type=Number(int, 1, 100),

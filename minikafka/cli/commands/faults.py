@@ -48,7 +48,7 @@ COMMANDS_BY_TARGET = {
     "Nodes": _names_of(MethodCall),
     "Registry": _names_of(RegistryFault),
 }
-"""The rows in which the help on a terminal names the commands that inject and repair faults."""
+"""The rows in which the top-level help names the commands that inject and repair faults."""
 
 
 def _run_fault(fault_class: type[Fault], url: str | None, timeout_s: float, **given: Any) -> int:

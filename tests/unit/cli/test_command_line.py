@@ -9,7 +9,6 @@ import pytest
 
 from minikafka import __version__
 from minikafka.cli import main
-from minikafka.cli.command_line import COMMANDS_BY_JOB
 from tests.support.commands import find_command, subcommands, walk_commands
 
 BROKER = ("broker", "--node-id", "1", "--voters")
@@ -148,15 +147,16 @@ def test_no_command_prints_the_help(capsys: pytest.CaptureFixture[str]) -> None:
     assert all(command in printed for command in ("up", "topics", "produce", "consume"))
 
 
-def test_help_on_a_terminal_fits_48_lines_and_names_every_command(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+@pytest.mark.parametrize("is_terminal", [True, False])
+def test_help_fits_a_screen_of_50_lines_and_names_every_command(
+    is_terminal: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal)
     assert main(["--help"]) == 0
     screen = capsys.readouterr().out
     names = {name for name, command in subcommands(find_command()).items() if not command.hidden}
-    assert len(screen.splitlines()) <= 48
+    assert len(screen.splitlines()) <= 48  # the command and the next prompt need a line each
     assert max(map(len, screen.splitlines())) < 80
     assert names <= set(re.findall(r"[\w-]+", screen))
 
@@ -165,9 +165,9 @@ def test_help_groups_commands_by_purpose(capsys: pytest.CaptureFixture[str]) -> 
     assert main(["--help"]) == 0
     text = capsys.readouterr().out
     assert "\nCommands:" not in text
-    places = [text.index(title) for title in COMMANDS_BY_JOB]
+    places = [text.index(title) for title in ("Commands for daily work", "Test an application", "Inject and repair")]
     assert places == sorted(places)
-    assert places[-1] < text.index(" isolate ")
+    assert places[-1] < text.index(" isolate,") < text.index("Other commands: broker, recover")
 
 
 @pytest.mark.long

@@ -69,6 +69,7 @@ def test_status_and_fault_commands_control_a_running_cluster(
         assert said("faults", "add", *rule) == added
         assert said("faults") == said("faults", "list") == added
         assert said("faults", "add", "Prodce", "--drop", code=1).endswith("did you mean Produce?\n")
+        assert said("faults", "add", "Produce", "--drop", "--nth", "3").endswith(" rule=drop,nth=3\n")
         assert said("faults", "clear") == said("faults", "list") == ""
         assert said("crash", "2", "--mode", "power").startswith("broker 2 state=down ")
         assert said("crash", "2", code=1) == ("minikafka crash: BROKER_NOT_AVAILABLE: broker 2 is not running\n")
