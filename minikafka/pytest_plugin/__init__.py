@@ -185,11 +185,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     if outcome.excinfo is not None:
         return
     report = outcome.get_result()
-    if "minikafka.cluster.services.service" in sys.modules:
-        from minikafka.pytest_plugin.services import add_service_sections
+    if "minikafka.cluster.services.service" in sys.modules or hasattr(item, "_minikafka_clusters"):
+        from minikafka.pytest_plugin.failure_report import add_sections
 
-        add_service_sections(report)
-    if report.failed and hasattr(item, "_minikafka_clusters"):
-        from minikafka.pytest_plugin.failure_report import add_cluster_sections
-
-        add_cluster_sections(item, report, None if call.excinfo is None else call.excinfo.value)
+        add_sections(item, report, None if call.excinfo is None else call.excinfo.value)

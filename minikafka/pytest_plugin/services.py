@@ -5,12 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-import pytest
-
 from minikafka.cluster.open_services import (
     OpenService,
     close_services,
-    forget_closed_services,
     open_services,
     recent_services,
     services_of,
@@ -42,16 +39,12 @@ def close_services_of_cluster(cluster: object) -> Iterator[None]:
         close_services(services_of(brokers_of(inner) if isinstance(inner, AsyncCluster) else inner))
 
 
-def add_service_sections(report: pytest.TestReport) -> None:
-    """Add a section for each service of a failed test, unless the error shows the same lines."""
-    services = recent_services() if report.failed else []
-    error = report.longreprtext if services else ""
+def describe_services(error: str) -> Iterator[tuple[str, str]]:
+    """Yield a heading and a text for each service of a failed test, unless the error shows the same lines."""
     shown = {line.removeprefix("E ").strip() for line in error.splitlines()}
-    for service in services:
+    for service in recent_services():
         if causes := [cause for cause in lines_or_error("causes", service.find_causes) if cause not in shown]:
-            report.sections.append((f"State of the service {service.name}", "\n".join(causes)))
+            yield f"State of the service {service.name}", "\n".join(causes)
         lines = service.last_lines()
         if not lines or not shown.issuperset(line.strip() for line in lines):
-            report.sections.append((f"Output of the service {service.name}", "\n".join(lines) or "(none)"))
-    if report.when == "teardown":
-        forget_closed_services()
+            yield f"Output of the service {service.name}", "\n".join(lines) or "(none)"

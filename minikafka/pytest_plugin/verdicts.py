@@ -58,6 +58,10 @@ class Verdicts:
             self._passed.append(item)
             clusters = [cluster for cluster, _ in getattr(item, "_minikafka_clusters", ())]
             self._of_test = self._new_unfired_faults(clusters)
+            if self._of_test:
+                from minikafka.pytest_plugin.failure_report import keep_state_for_teardown
+
+                keep_state_for_teardown(item)
             lingering = sys.modules.get("minikafka.cluster.lingering")
             self._watches_writes = bool(lingering and lingering.lingering_clusters()) and _has_used_cluster(item)
 
@@ -73,8 +77,12 @@ class Verdicts:
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, Any]:
-        """Judge the faults of a fixture that outlives a test at the end of that fixture."""
+        """Watch the end of a fixture, and judge its faults then if it outlives a test."""
         if request.scope == "function":
+            if getattr(request.node, "_minikafka_clusters", None):
+                from minikafka.pytest_plugin.failure_report import watch_finalizers
+
+                watch_finalizers(request)
             yield
             return
         faults: list[DueFault] = []
