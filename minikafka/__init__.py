@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.client_metric import ClientMetric, PushedMetrics
     from minikafka.broker.requests.fault_rule import FaultRule
     from minikafka.broker.requests.fault_rules import ActiveFault
+    from minikafka.broker.requests.recorded_partition import RecordedPartition
     from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
     from minikafka.check.checking import run_check
     from minikafka.check.judging.findings import Finding
@@ -96,6 +97,7 @@ __all__ = [
     "ProducerIdResult",
     "PushedMetrics",
     "Record",
+    "RecordedPartition",
     "RecordedRequest",
     "ReplicaState",
     "RequestFaults",
@@ -155,6 +157,7 @@ _HOMES = {
     "ProducerIdResult": "minikafka.cluster.client.single_requests",
     "PushedMetrics": "minikafka.broker.requests.client_metric",
     "Record": "minikafka.cluster.views.partition_state",
+    "RecordedPartition": "minikafka.broker.requests.recorded_partition",
     "RecordedRequest": "minikafka.broker.requests.request_log",
     "ReplicaState": "minikafka.cluster.views.partition_state",
     "RequestFaults": "minikafka.cluster.faults.request_faults",

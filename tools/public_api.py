@@ -41,7 +41,9 @@ MEMBERS = _table({
     "RequestFaults": "add clear",
     "ActiveFault": "number fired remove",
     "RequestLog": "filter clear",
-    "RecordedRequest": "api version client_id broker connection topics request response errors faults closed",
+    "RecordedRequest": "time_ms api version client_id broker connection topics partitions request response errors "
+    "faults closed",
+    "RecordedPartition": "topic partition start_offset end_offset",
     "EventLog": "filter clear dropped",
     "HttpServer": "url token console_url start preload close",
     "SchemaRegistryServer": "url start stop set_users",

@@ -275,6 +275,7 @@ def cluster_reference() -> str:
         _details("RequestLog"),
         *_members("requests", "RequestLog"),
         _returned("RecordedRequest"),
+        _returned("RecordedPartition"),
         "## Events\n",
         "`cluster.events` is an `EventLog`, a sequence of the latest 50,000 `Event` objects. [Events](events.md) lists the kinds and reasons.\n",
         *_members("events", "EventLog"),

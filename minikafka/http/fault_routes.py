@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Sequence
 from typing import Any
 
 from msgspec.structs import asdict
 
-from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request, unknown_broker_error
+from minikafka.broker.net.http.errors import CONFLICT, NOT_FOUND, HttpError, bad_request, unknown_broker_error
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_log import RecordedRequest
@@ -76,15 +77,20 @@ async def list_requests(call: ApiRequest) -> dict[str, Any]:
     # The console asks once a second, and a filter reads the whole log.
     if faulted or any(value is not None for value in filters.values()):
         with translate_cluster_errors(call):
-            requests = call.cluster.requests.filter(**filters, faulted=faulted)
+            try:
+                requests = call.cluster.requests.filter(**filters, faulted=faulted)
+            except RuntimeError as error:
+                raise HttpError(CONFLICT, ErrorCode.OFFSET_OUT_OF_RANGE, str(error)) from error
     return {
         "requests": [
             {
+                "time_ms": request.time_ms,
                 "api": request.api,
                 "version": request.version,
                 "client_id": request.client_id,
                 "broker": request.broker,
                 "topics": list(request.topics),
+                "partitions": [dataclasses.asdict(each) for each in request.partitions],
                 "answered": request.response is not None,
                 "acks": getattr(request.request, "acks", None),
                 "closed": request.closed,

@@ -331,14 +331,25 @@ class FaultsBody(Fields):
     spent: list[FaultBody]  # type: ignore[valid-type]
 
 
+class RecordedPartitionBody(Fields):
+    """A partition of a request, with the offsets that it wrote or read. For a commit, both are the committed offset."""
+
+    topic: str
+    partition: int
+    start_offset: Annotated[int | None, openapi_description("The first offset; null if it wrote or read nothing.")]
+    end_offset: Annotated[int | None, openapi_description("The offset after the last one.")]
+
+
 class RecordedRequestBody(Fields):
     """A request of a client."""
 
+    time_ms: Annotated[int, openapi_description("When the broker received it, in milliseconds since 1970.")]
     api: str
     version: Count
     client_id: str
     broker: Id
     topics: list[str]
+    partitions: list[RecordedPartitionBody]
     answered: Annotated[bool, openapi_description("False if the client got no response.")]
     acks: Annotated[int | None, openapi_description("Of a Produce request. With 0, the client expects no response.")]
     closed: Annotated[str | None, openapi_description("Why the broker closed the connection instead.")]
@@ -357,7 +368,7 @@ class RequestsQuery(Fields):
 
     api: Annotated[Name | None, openapi_description("Name of the API, for example Produce.")] = None
     client_id: Annotated[Name | None, openapi_description("The client's client.id.")] = None
-    topic: Annotated[Name | None, openapi_description("Name of a topic in the request.")] = None
+    topic: Annotated[Name | None, openapi_description("A topic that the request names or has read.")] = None
     broker: Annotated[Id | None, openapi_description("Id of the broker that got the request.")] = None
     faulted: Annotated[bool, openapi_description("Only requests that a fault changed, which are kept longer.")] = False
     limit: Annotated[int, Meta(ge=1, le=1_000), openapi_description("Return only the newest ones.")] = 100

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -103,12 +104,13 @@ def test_hit_of_a_fault_stays_readable_under_load(page: Any, shot: Callable[[str
         page.wait_for_selector("#faults tr:has-text('the response is lost'):has-text('1 of 1') >> text=spent")
         page.get_by_label("Only faulted").check()
         page.wait_for_selector("#requests-about:has-text('The last 1 faulted request')")
-        assert page.locator("#requests td").all_inner_texts()[1:] == [
+        assert page.locator("#requests td").all_inner_texts()[2:] == [
             "victim",
             "1",
-            "orders",
+            "orders-0 offset 0",
             "connection closed (by a fault)",
         ]
+        assert re.fullmatch(r"\d\d:\d\d:\d\d\.\d{3}", page.locator("#requests td").first.inner_text())
         shot("requests-faulted")
         page.get_by_role("button", name="Remove fault 2").click()
         page.wait_for_selector("#faults >> text=spent", state="detached")

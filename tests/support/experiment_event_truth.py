@@ -103,10 +103,11 @@ class EventTruth:
             await close(monitor)
 
         def spied_add(journal, broker, header, *rest):
-            add(journal, broker, header, *rest)
+            entry = add(journal, broker, header, *rest)
             if self._zero_ms is not None:
-                request = RecordedRequest(Exchange(*journal.exchanges[-1]), lambda _: None)
+                request = RecordedRequest(Exchange(*entry), lambda _: None)
                 self._requests[header.client_id].append((self._now_s(), request))
+            return entry
 
         with (
             mock.patch.object(clusters, "wrap_local_cluster", spied_wrap),

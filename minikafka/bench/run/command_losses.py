@@ -51,23 +51,19 @@ class CommandLosses:
         self._brokers = brokers
         self._monitor = monitor
         self._ledger = ledger
-        self._last_request: object = None
+        self._last_number = 0
         self._has_seen_acks_0 = False
 
     def follow_requests(self, built_in_ids: Collection[str]) -> None:
         """Look for writes with acks=0. Call this often, because the journal keeps only the newest requests."""
         if self._brokers is None or not self._experiment.has_commands or self._has_seen_acks_0:
             return
-        entries = self._brokers.traffic.journal.exchanges
-        for exchange in map(Exchange._make, reversed(entries)):
-            header = exchange.header
-            if header is self._last_request:
-                break
+        for exchange in map(Exchange._make, self._brokers.traffic.journal.entries_after(self._last_number)):
+            header, self._last_number = exchange.header, exchange.number
             is_unanswered = not exchange.response or isinstance(exchange.response, str)
             if header.api_key == ApiKey.PRODUCE and is_unanswered and header.client_id not in built_in_ids:
                 request = RecordedRequest(exchange, lambda _: None).request
                 self._has_seen_acks_0 |= request is not None and request.acks == 0
-        self._last_request = Exchange._make(entries[-1]).header if entries else None
 
     def count(self) -> LostByCommands | None:
         """Return the losses after the logs have been read; None if the file has no command."""

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Coroutine, Mapping, Sequence
 from functools import partial
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from minikafka.broker.apis.registry import REGISTERED, CloseConnection, Registration
 from minikafka.broker.broker import Broker
@@ -39,6 +39,8 @@ if TYPE_CHECKING:
 
 logger = BrokerLogger(__name__)
 
+_WALL_LEAD_VALID_MS = 100
+"""The wall clock can jump, for example when the machine wakes from sleep."""
 MANAGEMENT_CLIENT = "minikafka-management"
 """Client id of the cluster's own methods, whose requests skip fault rules and the journal."""
 
@@ -65,6 +67,8 @@ class Dispatcher:
         self._injector: FaultInjector | None = None
         self._links = links
         self._races = broker.services.races
+        self._wall_lead_ms = 0
+        self._wall_lead_expires_ms = -1
         self._release = get_release(broker.config.release)
         self.authorizer = broker.authorizer
         self._followers = None if links is None else InstantFollowers(links, broker.services.turns)
@@ -106,12 +110,16 @@ class Dispatcher:
         except FrameError as error:
             slot.close_for_client_error(f"it sent an invalid request: {error}", frame)
             return
+        now_ms = self._broker.clock.monotonic_ms()
+        if now_ms > self._wall_lead_expires_ms:
+            self._measure_wall_lead(now_ms)
+        slot.time_ms = now_ms + self._wall_lead_ms
         context = RequestContext(
             self._broker,
             version,
             header.client_id,
             connection.number,
-            self._broker.clock.monotonic_ms(),
+            now_ms,
             from_broker,
             client_host=connection.peer_host,
             listener=listener,
@@ -121,10 +129,19 @@ class Dispatcher:
             connection_record_id=connection.record_id,
         )
         if key == _PRODUCE and connection.record_id:
-            context.writes = slot.receipts = []
+            context.writes = slot.writes = []
+            if request.acks:
+                slot.receipts = slot.writes
             transit = connection.transit
             context.sent_ms = slot.linked_ms if transit is None else context.received_ms - transit.waited_ms()
         self._handle_decoded_frame(header, request, context, connection, slot, frame)
+
+    def _measure_wall_lead(self, now_ms: int) -> None:
+        """Find how far the wall clock is ahead of the monotonic one, so that a request needs only the latter."""
+        lead_ms = self._broker.clock.wall_ms() - now_ms
+        if abs(lead_ms - self._wall_lead_ms) > 1:  # rounding alone must not make the times go back
+            self._wall_lead_ms = lead_ms
+        self._wall_lead_expires_ms = now_ms + _WALL_LEAD_VALID_MS
 
     def _handle_decoded_frame(
         self,
@@ -190,7 +207,7 @@ class Dispatcher:
         assert self._followers is not None
         broker = self._broker
         context.shared_round = shared = SharedRound(self._followers, broker.services.turns, broker.clock.wall_ms())
-        connection = slot.connection
+        connection, time_ms = slot.connection, slot.time_ms
         registration = REGISTERED[ApiKey.PRODUCE]
         similar = SimilarProduceDecoder(header, request, frame)
         joined = []
@@ -206,7 +223,8 @@ class Dispatcher:
                 break
             header, request = decoded
             frame, slot = following, connection.take_frame(following)
-            context.writes = slot.receipts = []
+            slot.time_ms = time_ms
+            context.writes = slot.writes = slot.receipts = []
 
         def respond_in_order() -> None:
             for handled in joined:
@@ -272,7 +290,8 @@ class Dispatcher:
         writes = context.writes = []
 
         def note_response(response: Any) -> Any:
-            self._clients.writes.on_answered(writes)
+            if cast("ProduceRequest", request).acks:
+                self._clients.writes.on_answered(writes)
             return response
 
         return map_deferred(handle(registration, request, context), note_response)
@@ -316,6 +335,9 @@ class Dispatcher:
         if self._races is not None:
             self._races.end()  # this client sees the current state, so no other may see a former one afterwards
         header = RequestHeader(registration.key, context.api_version, 0, context.client_id, 0)
+        if context.received_ms > self._wall_lead_expires_ms:
+            self._measure_wall_lead(context.received_ms)
+        time_ms = context.received_ms + self._wall_lead_ms
         faulty = self._match_fault_rules(registration, request, context, None)
         if faulty is None:
             answer = self._handle_request_object(registration, request, context)
@@ -330,11 +352,11 @@ class Dispatcher:
             try:
                 response = done.result()
             except BaseException as error:
-                journal.add_in_process_request(broker, header, request, None, faults)
+                journal.add_in_process_request(broker, header, request, None, faults, time_ms, context.writes)
                 later.set_exception(error)
                 return
-            journal.add_in_process_request(broker, header, request, response, faults)
-            self._clients.on_exchange(0, request, journal.exchanges, header)
+            entry = journal.add_in_process_request(broker, header, request, response, faults, time_ms, context.writes)
+            self._clients.on_exchange(0, request, entry, header)
             later.set_result(response)
 
         answer.on_done(record_in_journal)
@@ -496,10 +518,11 @@ class Dispatcher:
     ) -> None:
         """Record a client's request that ends its connection instead of getting a response."""
         journal, broker, connection = self._traffic.journal, self._broker.node_id, slot.connection.record_id
-        journal.add_socket_request(broker, header, frame, request, None, None, faults, connection)
-        journal.add_connection_close(broker, header, reason)
+        entry = journal.add_socket_request(
+            broker, header, frame, request, reason, None, faults, connection, slot.time_ms, slot.writes
+        )
         if connection and header.api_key == ApiKey.PRODUCE:  # its records may be stored all the same
-            self._clients.on_exchange(connection, request, journal.exchanges, header)
+            self._clients.on_exchange(connection, request, entry, header)
 
     def _result_or_error_response(
         self, registration: Registration, request: Any, version: int, done: Deferred[Any]
@@ -589,12 +612,12 @@ class Dispatcher:
         if client_frame is not None:
             if connection.client_has_left and header.api_key in (ApiKey.FETCH, ApiKey.SHARE_FETCH):
                 buffers, response = (), None  # a fetch can outlast its consumer, which then gets none of the records
-            journal = self._traffic.journal
-            journal.add_socket_request(
-                self._broker.node_id, header, client_frame, request, buffers, response, faults, connection.record_id
+            broker, record_id = self._broker.node_id, connection.record_id
+            entry = self._traffic.journal.add_socket_request(
+                broker, header, client_frame, request, buffers, response, faults, record_id, slot.time_ms, slot.writes
             )
-            if connection.record_id:
-                self._clients.on_exchange(connection.record_id, request, journal.exchanges, header)
+            if record_id:
+                self._clients.on_exchange(record_id, request, entry, header)
 
     def _reject_unsupported_version(self, header: RequestHeader, frame: memoryview, slot: ResponseSlot) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""

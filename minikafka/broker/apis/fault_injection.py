@@ -271,7 +271,8 @@ def _note_outcome_of_produce(answer: Deferred[Any], faulty: FaultyRequest, *, wa
             response = done.result()
         except BaseException as error:  # noqa: BLE001 - passed on to the listener
             note_faulty_produce(faulty.request, None, faulty.context, was_held=was_held)
-            faulty.context.broker.clients.writes.on_answered(faulty.context.writes or ())
+            if faulty.request.acks:
+                faulty.context.broker.clients.writes.on_answered(faulty.context.writes or ())
             later.set_exception(error)
             return
         note_faulty_produce(faulty.request, response, faulty.context, was_held=was_held)

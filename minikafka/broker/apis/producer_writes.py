@@ -40,9 +40,9 @@ def note_append(
         now_timestamp_ms,
         sent_ms,
     )
-    if acks and context.writes is not None:
+    if context.writes is not None:
         context.writes.append(write)
-    else:
+    if not acks or context.writes is None:
         write.answered_ms = sent_ms
     ledger = broker.replicas.clients.writes
     if events := ledger.on_appended(write, batch, partition.log, is_retry=info.duplicate):
@@ -79,7 +79,7 @@ def note_faulty_produce(
         for topic in (() if response is None else response.topics)
         for each in topic.partitions
     }
-    writes = {write.partition: write for write in context.writes or ()}
+    writes = {write.partition: write for write in context.writes or () if request.acks}
     for topic in request.topics:
         name = topic.name or context.broker.image.topic_names.get(topic.topic_id or ZERO_ID)
         for data in topic.partitions:

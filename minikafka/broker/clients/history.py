@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from math import inf
 from typing import TYPE_CHECKING, Any
@@ -150,18 +150,16 @@ class ClientHistory:
             connection.client_id, connection.is_named = client_id or "", True
         return connection
 
-    def on_exchange(
-        self, record_id: int, request: Any, journal: Sequence[tuple[Any, ...]], header: RequestHeader
-    ) -> None:
+    def on_exchange(self, record_id: int, request: Any, entry: tuple[Any, ...] | None, header: RequestHeader) -> None:
         """Note a request that has got its response, or a Produce that has ended its connection.
 
         Args:
-            journal: the latest requests. A report decodes the errors of this one from its entry.
+            entry: its entry in the journal of requests, from which a report decodes the errors.
         """
         connection = self.connections.get(record_id)
         if connection is None or not connection.is_named:
             connection = self.connection(record_id, header.client_id) if record_id else self._caller(header.client_id)
-        if connection is None or not journal or (entry := journal[-1])[1] is not header:  # `check` keeps no requests
+        if connection is None or entry is None:  # `check` keeps no requests
             return
         key = header.api_key
         connection.last_exchanges[key] = entry

@@ -95,9 +95,11 @@ class ResponseSlot:
     Attributes:
         receipts: what `Connection.on_delivered` gets once the client has the response.
         linked_ms: the monotonic time at which a faulty link took the request; 0 if none did.
+        time_ms: the wall-clock time at which the broker took up the request.
+        writes: the batches that a Produce request has stored, even if it expects no response.
     """
 
-    __slots__ = ("api_key", "buffers", "connection", "done", "linked_ms", "receipts")
+    __slots__ = ("api_key", "buffers", "connection", "done", "linked_ms", "receipts", "time_ms", "writes")
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
@@ -105,7 +107,8 @@ class ResponseSlot:
         self.buffers: Sequence[Buffer] = ()
         self.done = False
         self.receipts: list[Any] | None = None
-        self.linked_ms = 0
+        self.linked_ms = self.time_ms = 0
+        self.writes: list[Any] | None = None
 
     def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response, length included; empty if the request has none (acks=0)."""
@@ -677,7 +680,7 @@ class Connection(asyncio.BufferedProtocol):
         slots = self._slots
         while slots and slots[0].done and not (self._writing_paused or self.closed or self._held):
             slot = slots.popleft()
-            buffers, receipts = list(slot.buffers), slot.receipts or []
+            buffers, receipts = list(slot.buffers), list(slot.receipts or ())
             size = 0
             while slots and slots[0].done and size < WRITE_BYTES:
                 slot = slots.popleft()

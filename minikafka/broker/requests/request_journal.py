@@ -3,15 +3,21 @@
 Rules of this file
     A recorded request costs the broker a few references: it is decoded only when it is read.
     The journal keeps no record batch of a large request or response.
+    Only the brokers' thread adds requests, but any thread may read them, or clear the journal.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from itertools import chain, count, takewhile
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from minikafka.broker.requests.fetched_offsets import FetchedRange, fetched_ranges
+from minikafka.broker.requests.idle_requests import IdleRequests
+from minikafka.broker.requests.request_parts import topics_named_in
 from minikafka.core.wire.codec import RequestHeader, decode_header
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.message_fields import replace_fields
@@ -19,36 +25,143 @@ from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 
 if TYPE_CHECKING:
+    from minikafka.broker.clients.write import Write
     from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
 
 ENTRIES_MAX = 5_000
-"""Requests that the journal keeps."""
+"""Requests that each section of the journal keeps."""
 BYTES_MAX = 8 << 20
-"""Approximate memory of all requests and responses in the journal."""
+"""Approximate memory of the requests and responses in each section."""
 RECORDS_BYTES_MAX = 16 << 10
 """A request or response above this size is kept without its records."""
-FAULTED_MAX = 50
-"""Older requests that the journal keeps, because a fault rule changed them."""
+TRAITS_BYTES_MAX = 2 << 20
+"""Approximate memory of the traits in each section."""
 NO_REQUEST = -1
 """The API key of an entry for a connection that was closed without a readable request."""
 
 _OBJECT_BYTES = 1_000  # estimate for a request or response that was not sent as bytes
+_TRAITS_BYTES = 200  # estimate for one set of traits, without its names
+_TRIMMED_BYTES = BYTES_MAX - BYTES_MAX // 16  # leaves room, so that the next requests need no trimming
+
+type Entry = tuple[Any, ...]
+"""The fields of `Exchange`. A plain tuple, because a named one takes three times as long to create."""
+type Traits = tuple[int, int, str | None, str | int | None]
+"""What a filter can ask about a request: broker, API key, client id and one of its topics.
+
+The topic is a name, or an id as a number, because the hash of a UUID is slow. None stands for no topic.
+"""
+
+
+class StrippedFetch(NamedTuple):
+    """A Fetch response without its large records, and the offsets that they had."""
+
+    response: FetchResponse
+    ranges: list[FetchedRange]
+
+
+class JournalSection:
+    """The newest requests of one kind, and the traits of all that the section has ever had.
+
+    If no entry matches a filter but some traits do, a matching request was dropped. The traits are noted when a
+    request is added, because it is decoded then, and dropping it needs no code.
+
+    Attributes:
+        entries: oldest first. The last field of each is `added_bytes` as it was before that entry.
+        unnamed: the broker and API key of each request whose traits exceeded `TRAITS_BYTES_MAX`.
+        added_bytes: the size of all requests and responses so far.
+        trim_at_bytes: the entries are within `BYTES_MAX` until `added_bytes` exceeds this.
+        last_broker, last_client, last_topic: those of the last Produce request, whose traits the next one often has.
+    """
+
+    __slots__ = (
+        "_traits_bytes",
+        "added_bytes",
+        "entries",
+        "last_broker",
+        "last_client",
+        "last_topic",
+        "traits",
+        "trim_at_bytes",
+        "unnamed",
+    )
+
+    def __init__(self) -> None:
+        self.entries: deque[Entry] = deque(maxlen=ENTRIES_MAX)
+        self.traits: dict[Traits, None] = {}
+        self.unnamed: dict[tuple[int, int], None] = {}
+        self.added_bytes = 0
+        self.trim_at_bytes = BYTES_MAX
+        self.last_broker = -1
+        self.last_client: str | None = None
+        self.last_topic: object = None
+        self._traits_bytes = 0
+
+    @property
+    def has_dropped(self) -> bool:
+        """True if the section has dropped a request."""
+        return bool(self.entries) and self.entries[0][-1] > 0
+
+    def add(self, entry: Entry, size: int, topics: Sequence[str | int]) -> None:
+        """Append an entry, and note its traits."""
+        self.entries.append(entry)
+        self.added_bytes += size
+        if self.added_bytes > self.trim_at_bytes:
+            self.trim()
+        broker, header = entry[2:4]
+        for topic in topics or (None,):
+            self.note((broker, header.api_key, header.client_id, topic))
+
+    def note(self, traits: Traits) -> None:
+        """Remember some traits, once their entry has been added."""
+        if traits in self.traits:
+            return
+        broker, api_key, client_id, topic = traits
+        if self._traits_bytes < TRAITS_BYTES_MAX:
+            self._traits_bytes += _TRAITS_BYTES + len(client_id or "") + len(str(topic))
+            self.traits[traits] = None
+        else:
+            self.unnamed[broker, api_key] = None
+
+    def trim(self) -> None:
+        """Drop the oldest entries until the section is below its limit of bytes."""
+        entries, oldest_bytes = self.entries, self.added_bytes - _TRIMMED_BYTES
+        while entries[0][-1] < oldest_bytes and len(entries) > 1:
+            entries.popleft()
+        self.trim_at_bytes = entries[0][-1] + BYTES_MAX
 
 
 class RequestJournal:
-    """The newest requests of clients to the brokers of a cluster, oldest first.
+    """The newest requests of clients to the brokers of a cluster.
+
+    Each section has its own limits, so the requests of one never push out those of another.
 
     Attributes:
-        exchanges: the fields of `Exchange` for each request.
-        older_faulted: the newest of the removed requests that a fault rule changed, if they are small.
+        faulted: the requests that a fault rule has changed.
+        idle: the requests that a client repeats while nothing happens; see `IdleRequests`.
+        ordinary: all other requests.
     """
 
-    __slots__ = ("_size", "exchanges", "older_faulted")
+    __slots__ = ("_idle_requests", "_numbers", "faulted", "idle", "ordinary")
 
     def __init__(self) -> None:
-        self.exchanges: deque[tuple[Any, ...]] = deque()
-        self.older_faulted: deque[tuple[Any, ...]] = deque(maxlen=FAULTED_MAX)
-        self._size = 0
+        self._numbers = count(1)
+        self.clear()
+
+    def clear(self) -> None:
+        """Remove all requests."""
+        # New objects, because the brokers' thread may be adding a request to the old ones.
+        self.faulted, self.idle, self.ordinary = JournalSection(), JournalSection(), JournalSection()
+        self._idle_requests = IdleRequests()
+
+    @property
+    def sections(self) -> tuple[JournalSection, ...]:
+        """All sections."""
+        return self.ordinary, self.idle, self.faulted
+
+    def entries_after(self, number: int) -> list[Entry]:
+        """Return the entries with a higher number, oldest first. Call this only in the brokers' thread."""
+        newest = (takewhile(lambda entry: entry[0] > number, reversed(each.entries)) for each in self.sections)
+        return sorted(chain.from_iterable(newest), key=itemgetter(0))
 
     def add_socket_request(
         self,
@@ -56,76 +169,108 @@ class RequestJournal:
         header: RequestHeader,
         frame: memoryview,
         request: Any,
-        buffers: Sequence[Buffer] | None,
+        answer: Sequence[Buffer] | str,
         response: Any,
         faults: Sequence[ActiveFault] = (),
         connection: int = 0,
-    ) -> None:
-        """Record a request from a socket.
+        time_ms: int = 0,
+        writes: Sequence[Write] | None = None,
+    ) -> Entry | None:
+        """Record a request from a socket, and return its entry; None if a subclass keeps no requests.
 
         Args:
-            buffers: the encoded response; None if the connection closes instead.
+            answer: the encoded response, or the reason for which the connection closes instead.
             connection: its id in `cluster.connections`.
+            time_ms: when the broker received the request, on its wall clock.
+            writes: the batches that a Produce request has stored.
         """
         size = len(frame)
-        answer: Any = buffers
-        if buffers:
-            answer = buffers[0]
-            size += len(answer)
-            if len(buffers) > 1:
-                # They are views of the log, which may be much larger.
-                size += sum(map(len, buffers)) - len(answer)
-                answer = b"".join(buffers) if size <= RECORDS_BYTES_MAX else response
         kept: Any = frame
+        kept_answer: Any = answer
+        if response is not None:
+            kept_answer = answer[0]
+            size += len(kept_answer)
+            if len(answer) > 1:
+                # They are views of the log, which may be much larger.
+                size += sum(map(len, answer)) - len(kept_answer)
+                kept_answer = b"".join(answer) if size <= RECORDS_BYTES_MAX else response  # type: ignore[arg-type]
         if size > RECORDS_BYTES_MAX:
-            kept, answer, size = _strip_record_data(frame, request, answer, response, size)
-        exchanges = self.exchanges
-        # A plain tuple, because this runs for each request: a named one takes three times as long.
-        exchanges.append((broker, header, kept, answer, faults, connection, size))
-        self._size += size
-        if self._size > BYTES_MAX or len(exchanges) > ENTRIES_MAX:
-            self._evict_oldest_over_limit()
+            kept, kept_answer, size = _strip_record_data(frame, request, kept_answer, response, size)
+        is_plain_write = type(request) is ProduceRequest and not faults and request.topics
+        section = self.ordinary if is_plain_write else self._section_for(header, request, response, faults, connection)
+        before = section.added_bytes
+        entry = (next(self._numbers), time_ms, broker, header, kept, kept_answer, faults, connection, writes, before)
+        if not is_plain_write:
+            section.add(entry, size, topics_named_in(request, response))
+            return entry
+        # The same as `section.add`, without the calls, which a stream of small Produce requests would notice.
+        section.entries.append(entry)
+        section.added_bytes = added_bytes = before + size
+        if added_bytes > section.trim_at_bytes:
+            section.trim()
+        for topic in request.topics:
+            label = topic.name or topic.topic_id
+            if (
+                label is not section.last_topic
+                or header.client_id != section.last_client
+                or broker != section.last_broker
+            ):
+                section.last_broker, section.last_client, section.last_topic = broker, header.client_id, label
+                section.note((broker, header.api_key, header.client_id, topic.name or (label and label.int)))
+        return entry
 
     def add_in_process_request(
-        self, broker: int, header: RequestHeader, request: Any, response: Any, faults: Sequence[ActiveFault] = ()
-    ) -> None:
-        """Record a request from this process, which came as an object."""
+        self,
+        broker: int,
+        header: RequestHeader,
+        request: Any,
+        response: Any,
+        faults: Sequence[ActiveFault],
+        time_ms: int,
+        writes: Sequence[Write] | None,
+    ) -> Entry | None:
+        """Record a request from this process, which came as an object; see `add_socket_request`."""
+        section, topics = self._section_for(header, request, response, faults, 0), topics_named_in(request, response)
         if type(request) is ProduceRequest:
             request = _without_large_records(request, RECORDS_BYTES_MAX)
         if type(response) is FetchResponse:
             response = _without_large_batches(response, RECORDS_BYTES_MAX)
-        self.exchanges.append((broker, header, request, response, faults, 0, 2 * _OBJECT_BYTES))
-        self._size += 2 * _OBJECT_BYTES
-        self._evict_oldest_over_limit()
+        entry = (
+            next(self._numbers),
+            time_ms,
+            broker,
+            header,
+            request,
+            response,
+            faults,
+            0,
+            writes,
+            section.added_bytes,
+        )
+        section.add(entry, 2 * _OBJECT_BYTES, topics)
+        return entry
 
-    def add_connection_close(self, broker: int, header: RequestHeader, reason: str) -> None:
-        """Record why a connection closes; in the entry of the request, if that was just added."""
-        exchanges = self.exchanges
-        if exchanges and exchanges[-1][1] is header:
-            _, _, request, _, faults, connection, size = exchanges[-1]
-            exchanges[-1] = (broker, header, request, reason, faults, connection, size)
-            return
-        exchanges.append((broker, header, None, reason, (), 0, _OBJECT_BYTES))
-        self._size += _OBJECT_BYTES
-        self._evict_oldest_over_limit()
+    def add_connection_close(self, broker: int, header: RequestHeader, reason: str, time_ms: int) -> None:
+        """Record why a connection closes without a request that the broker could read."""
+        section = self.ordinary
+        entry = (next(self._numbers), time_ms, broker, header, None, reason, (), 0, None, section.added_bytes)
+        section.add(entry, _OBJECT_BYTES, ())
 
     def add_unsupported_request(self, problem: str, release: str) -> None:
         """Hook for subclasses, called for a request that only another release of Kafka serves."""
 
-    def _evict_oldest_over_limit(self) -> None:
-        """Remove the oldest requests until the journal is within its limits."""
-        exchanges = self.exchanges
-        while len(exchanges) > ENTRIES_MAX or (self._size > BYTES_MAX and len(exchanges) > 1):
-            _, _, _, _, faults, _, size = oldest = exchanges.popleft()
-            self._size -= size
-            if faults and size <= RECORDS_BYTES_MAX:
-                self.older_faulted.append(oldest)
+    def _section_for(
+        self, header: RequestHeader, request: Any, response: Any, faults: Sequence[ActiveFault], connection: int
+    ) -> JournalSection:
+        if faults:
+            return self.faulted
+        return self.idle if self._idle_requests.includes(header, request, response, connection) else self.ordinary
 
-    def clear(self) -> None:
-        """Remove all requests."""
-        self.exchanges.clear()
-        self.older_faulted.clear()
-        self._size = 0
+
+def entries_of(sections: Iterable[JournalSection]) -> list[Entry]:
+    """Return the entries of some sections in the order in which they were added."""
+    # `tuple` copies a deque in one step, during which the brokers' thread cannot change it.
+    return sorted(chain.from_iterable(tuple(section.entries) for section in sections), key=itemgetter(0))
 
 
 class ClientTraffic:
@@ -141,13 +286,15 @@ class ClientTraffic:
         self.rules: FaultRules | None = None
         self.rules_added = 0
 
-    def record_refusal(self, broker: int, client_id: str | None, reason: str, frame: memoryview | None) -> None:
+    def record_refusal(
+        self, broker: int, wall_ms: Callable[[], int], client_id: str | None, reason: str, frame: memoryview | None
+    ) -> None:
         """Record that a broker closes a connection because of a frame, or for another mistake."""
         header = RequestHeader(NO_REQUEST, 0, 0, client_id, 0)
         if frame is not None:
             with suppress(FrameError):
                 header = decode_header(frame)
-        self.journal.add_connection_close(broker, header, reason)
+        self.journal.add_connection_close(broker, header, reason, wall_ms())
 
 
 def _strip_record_data(frame: memoryview, request: Any, answer: Any, response: Any, size: int) -> tuple[Any, Any, int]:
@@ -167,9 +314,12 @@ def _without_large_records(request: ProduceRequest, bytes_max: int) -> Any:
     return _strip_large_partitions(request, lambda partition: len(partition.records or b"") > bytes_max, records=None)
 
 
-def _without_large_batches(response: FetchResponse, bytes_max: int) -> Any:
+def _without_large_batches(response: FetchResponse, bytes_max: int) -> FetchResponse | StrippedFetch:
     """Return the response without larger records; `size` still has their length."""
-    return _strip_large_partitions(response, lambda partition: partition.size > bytes_max, batches=(), records=None)
+    if all(partition.size <= bytes_max for topic in response.topics for partition in topic.partitions):
+        return response
+    rest = _strip_large_partitions(response, lambda partition: partition.size > bytes_max, batches=(), records=None)
+    return StrippedFetch(rest, fetched_ranges(response))
 
 
 def _strip_large_partitions(message: Any, is_large: Callable[[Any], bool], **fields: object) -> Any:

@@ -12,17 +12,34 @@ from functools import cached_property
 from typing import Any, NamedTuple, overload
 from uuid import UUID
 
+from minikafka.broker.clients.write import Write
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
+from minikafka.broker.requests.fetched_offsets import FetchedRange, fetched_ranges
 from minikafka.broker.requests.protocol_names import parse_api_key
-from minikafka.broker.requests.request_journal import NO_REQUEST, RequestJournal
-from minikafka.broker.requests.request_parts import resources_named_in
+from minikafka.broker.requests.recorded_partition import (
+    RecordedPartition,
+    acquired_partitions,
+    committed_partitions,
+    fetched_partitions,
+    named_partitions,
+    written_partitions,
+)
+from minikafka.broker.requests.request_journal import (
+    NO_REQUEST,
+    Entry,
+    JournalSection,
+    RequestJournal,
+    StrippedFetch,
+    entries_of,
+)
+from minikafka.broker.requests.request_parts import topics_named_in
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import BROKER_KEYS
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.codec import RequestHeader, decode_request, decode_response
-from minikafka.core.wire.message_fields import field_names, replace_fields
+from minikafka.core.wire.message_fields import error_codes_in, field_names, replace_fields
 from minikafka.core.wire.primitives import LENGTH_BYTES
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -87,26 +104,33 @@ class Exchange(NamedTuple):
     """One request and its response, not decoded yet.
 
     Args:
+        number: its place in the order of all entries.
         request: the frame, or the request as an object; None if the broker did not read it.
         response: the encoded response, or the response as an object. A text is the reason for
             which the broker closed the connection instead. None if the client got no response.
         faults: the fault rules that changed it.
         connection: the id in `cluster.connections`; 0 if there is none, or no request was read.
+        writes: the batches that a Produce request has stored.
+        earlier_bytes: the size of the entries that its section has had before it.
     """
 
+    number: int
+    time_ms: int
     broker: int
     header: RequestHeader
     request: Any
     response: Any
     faults: Sequence[ActiveFault]
     connection: int
-    size: int
+    writes: Sequence[Write] | None
+    earlier_bytes: int
 
 
 class RecordedRequest:
     """One request of a client, with its response.
 
     Attributes:
+        time_ms: when the broker received the request, in milliseconds since 1970 on the cluster's clock.
         api: name of the API, for example "Produce"; "" if the broker closed a connection without
             a readable request.
         version: the API version of the request and the response.
@@ -114,7 +138,8 @@ class RecordedRequest:
         broker: id of the broker that got the request.
         connection: the `id` of its entry in `cluster.connections`, which tells clients with the same
             `client.id` apart. None for `cluster.client()`, and if `request` is None.
-        topics: names of the topics in the request. A deleted topic may appear as its id.
+        topics: names of the topics that the request names or has read. A deleted topic may appear as its id.
+        partitions: a `RecordedPartition` for each partition that the request names or has read, with the offsets.
         request: the decoded request. The records of a large Produce request are None. Passwords,
             tokens and keys are `[hidden]`, also in the response. None if the broker closed the
             connection without reading the request.
@@ -126,9 +151,9 @@ class RecordedRequest:
     """
 
     def __init__(self, exchange: Exchange, topic_name: Callable[[UUID], str | None]) -> None:
-        key = exchange.header.api_key
-        self.api = "" if key == NO_REQUEST else SERVED[key].pascal_case_name
+        self.api = _api_name(exchange.header.api_key)
         self.closed = exchange.response if isinstance(exchange.response, str) else None
+        self.time_ms = exchange.time_ms
         self.version = exchange.header.api_version
         self.client_id = exchange.header.client_id or ""
         self.broker = exchange.broker
@@ -157,6 +182,8 @@ class RecordedRequest:
         response = self._exchange.response
         if self.closed is not None:
             return None
+        if isinstance(response, StrippedFetch):
+            return response.response
         if isinstance(response, (bytes, bytearray, memoryview)):
             frame = memoryview(response)[LENGTH_BYTES:]
             response = decode_response(header.api_key, header.api_version, frame)[1]
@@ -164,19 +191,40 @@ class RecordedRequest:
 
     @cached_property
     def topics(self) -> tuple[str, ...]:
-        """Collect the names of the topics in the request."""
-        names: dict[str, None] = {}
-        for part in resources_named_in(self.request):
-            if part.topic is not None:
-                names[part.topic] = None
-            elif part.topic_id is not None:
-                names[self._topic_name(part.topic_id) or str(part.topic_id)] = None
-        return tuple(names)
+        """Collect the names of the topics."""
+        key = self._exchange.header.api_key
+        response = self.response if key in (ApiKey.FETCH, ApiKey.SHARE_FETCH) else None
+        return tuple(dict.fromkeys(map(self._name_of, topics_named_in(self.request, response))))
+
+    @cached_property
+    def partitions(self) -> tuple[RecordedPartition, ...]:
+        """Collect the partitions and their offsets."""
+        if (request := self.request) is None:
+            return ()
+        match self._exchange.header.api_key:
+            case ApiKey.PRODUCE:
+                return tuple(written_partitions(request, self._exchange.writes or (), self._name_of))
+            case ApiKey.FETCH:
+                return tuple(fetched_partitions(request, self._fetched_ranges(), self._name_of))
+            case ApiKey.SHARE_FETCH:
+                return tuple(acquired_partitions(request, self.response, self._name_of))
+            case ApiKey.OFFSET_COMMIT | ApiKey.TXN_OFFSET_COMMIT:
+                return tuple(committed_partitions(request, self._name_of))
+            case _:
+                return tuple(named_partitions(request, self._name_of))
+
+    def _fetched_ranges(self) -> list[FetchedRange]:
+        if isinstance(kept := self._exchange.response, StrippedFetch):
+            return kept.ranges
+        return [] if self.response is None else fetched_ranges(self.response)
+
+    def _name_of(self, topic: str | int | UUID | None) -> str:
+        return _name_of(topic, self._topic_name)
 
     @cached_property
     def errors(self) -> tuple[ErrorCode, ...]:
         """Collect the error codes in the response."""
-        return tuple(dict.fromkeys(_errors_in(self.response)))
+        return tuple(dict.fromkeys(error_codes_in(self.response)))
 
     def __repr__(self) -> str:
         """Return one line with the API, the client, the broker, the topics and the errors."""
@@ -193,25 +241,38 @@ class RecordedRequest:
         return f"<{text}{' (by a fault rule)' if self.faults else ''}>"
 
 
-def _errors_in(value: Any) -> Iterator[ErrorCode]:
-    if isinstance(value, (tuple, list)):
-        for item in value:
-            yield from _errors_in(item)
-        return
-    for name in field_names(type(value)):
-        field_value = getattr(value, name)
-        if not name.endswith("error_code"):
-            yield from _errors_in(field_value)
-        elif field_value is not None and int(getattr(field_value, "value", field_value)) != ErrorCode.NONE:
-            yield ErrorCode(int(getattr(field_value, "value", field_value)))
+def _api_name(api_key: int) -> str:
+    return "" if api_key == NO_REQUEST else SERVED[api_key].pascal_case_name
+
+
+def _name_of(topic: str | int | UUID | None, topic_name: Callable[[UUID], str | None]) -> str:
+    """Return the name of a topic, or else its id as text."""
+    if topic is None or isinstance(topic, str):
+        return topic or ""
+    topic_id = UUID(int=topic) if isinstance(topic, int) else topic
+    return topic_name(topic_id) or str(topic_id)
+
+
+class _Filter(NamedTuple):
+    """The arguments of `RequestLog.filter`; None matches anything."""
+
+    api_key: int | None
+    client_id: str | None
+    topic: str | None
+    broker: int | None
+
+    def matches(self, broker: int, api_key: int) -> bool:
+        """Return True if the broker and the API match."""
+        return self.broker in (None, broker) and self.api_key in (None, api_key)
 
 
 @with_argument_type_checks
 class RequestLog(Sequence[RecordedRequest]):
-    """The most recent requests that clients sent to the cluster's brokers, oldest first.
+    """The most recent requests that clients sent to the cluster's brokers, in the order of their responses.
 
     Requests between brokers are not included, nor those of the cluster's own methods, such as
-    `create_topic`.
+    `create_topic`. The requests of idle clients do not push out writes, commits and errors, and only
+    requests that a fault rule changed push out others of that kind.
     """
 
     def __init__(self, journal: RequestJournal, topic_name: Callable[[UUID], str | None]) -> None:
@@ -219,7 +280,7 @@ class RequestLog(Sequence[RecordedRequest]):
         self._topic_name = topic_name
 
     def __len__(self) -> int:
-        return len(self._journal.exchanges)
+        return sum(len(section.entries) for section in self._journal.sections)
 
     @overload
     def __getitem__(self, index: int) -> RecordedRequest: ...
@@ -228,19 +289,19 @@ class RequestLog(Sequence[RecordedRequest]):
     def __getitem__(self, index: slice) -> list[RecordedRequest]: ...
 
     def __getitem__(self, index: int | slice) -> RecordedRequest | list[RecordedRequest]:
-        entries = tuple(self._journal.exchanges)
+        entries = entries_of(self._journal.sections)
         if isinstance(index, slice):
-            return [self._to_recorded_request(Exchange(*fields)) for fields in entries[index]]
-        return self._to_recorded_request(Exchange(*entries[index]))
+            return list(map(self._to_recorded_request, entries[index]))
+        return self._to_recorded_request(entries[index])
 
     def __iter__(self) -> Iterator[RecordedRequest]:
-        return map(self._to_recorded_request, self._request_response_pairs())
+        return map(self._to_recorded_request, entries_of(self._journal.sections))
 
-    def _request_response_pairs(self) -> list[Exchange]:
-        return [Exchange(*fields) for fields in tuple(self._journal.exchanges)]
+    def __reversed__(self) -> Iterator[RecordedRequest]:
+        return map(self._to_recorded_request, reversed(entries_of(self._journal.sections)))
 
-    def _to_recorded_request(self, exchange: Exchange) -> RecordedRequest:
-        return RecordedRequest(exchange, self._topic_name)
+    def _to_recorded_request(self, entry: Entry) -> RecordedRequest:
+        return RecordedRequest(Exchange(*entry), self._topic_name)
 
     def filter(
         self,
@@ -254,27 +315,43 @@ class RequestLog(Sequence[RecordedRequest]):
         """Return the requests that match all arguments, newest last.
 
         Args:
-            faulted: return only the requests that a fault rule changed, including up to 50 that have left the log.
+            faulted: return only the requests that a fault rule changed.
 
         Raises:
             ValueError: there is no such API.
+            RuntimeError: no request in the log matches, but the log has dropped one that did.
         """
-        key = None if api is None else parse_api_key(api)
-        exchanges = self._request_response_pairs()
-        if faulted:
-            # The brokers' thread may have moved a request since the first copy.
-            recent = [exchange for exchange in exchanges if exchange.faults]
-            older = (Exchange(*fields) for fields in tuple(self._journal.older_faulted))
-            exchanges = [each for each in older if not any(each.header is other.header for other in recent)] + recent
-        return [
+        wanted = _Filter(None if api is None else parse_api_key(api), client_id, topic, broker)
+        sections = (self._journal.faulted,) if faulted else self._journal.sections
+        # The traits are read before the entries, because the brokers' thread adds them after their entry.
+        dropped = [self._describe_dropped_match(section, wanted) for section in sections]
+        found = [
             request
-            for exchange in exchanges
-            if key in (None, exchange.header.api_key)
+            for exchange in map(Exchange._make, entries_of(sections))
+            if wanted.matches(exchange.broker, exchange.header.api_key)
             and client_id in (None, exchange.header.client_id)
-            and broker in (None, exchange.broker)
-            for request in (self._to_recorded_request(exchange),)
+            for request in (RecordedRequest(exchange, self._topic_name),)
             if topic is None or topic in request.topics
         ]
+        if not found and (problem := next(filter(None, dropped), None)):
+            raise RuntimeError(
+                f"no request in the log matches, but the log keeps only the newest requests, and has dropped {problem}. "
+                "Ask earlier"
+            )
+        return found
+
+    def _describe_dropped_match(self, section: JournalSection, wanted: _Filter) -> str | None:
+        """Describe a request that a section has had and that a filter may match; None if it has dropped none."""
+        if not section.has_dropped:
+            return None
+        for broker, key, client_id, topic in tuple(section.traits):
+            if not wanted.matches(broker, key) or wanted.client_id not in (None, client_id):
+                continue
+            if wanted.topic is None or (topic and wanted.topic == _name_of(topic, self._topic_name)):
+                return f"one that does: {_api_name(key) or 'a connection'} from {client_id or ''!r} to broker {broker}"
+        if any(wanted.matches(broker, key) for broker, key in tuple(section.unnamed)):
+            return "some that may match: they had too many different client ids and topics to remember"
+        return None
 
     def clear(self) -> None:
         """Remove all requests that were recorded so far."""

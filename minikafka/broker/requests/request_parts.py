@@ -11,7 +11,9 @@ from typing import Any, NamedTuple
 from uuid import UUID
 
 from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.wire.fetch import FetchRequest
 from minikafka.core.wire.message_fields import field_names, replace_fields
+from minikafka.core.wire.produce import ProduceRequest
 
 _GROUP, _TRANSACTION, _TOPIC, _TOPIC_ID, _PARTITION = range(5)
 
@@ -76,6 +78,24 @@ class ResourceRef(NamedTuple):
 def resources_named_in(message: Any) -> Iterator[ResourceRef]:
     """Return the smallest parts that a message names: partitions, else topics, else groups."""
     return _walk_resources(message, ResourceRef())
+
+
+def topics_named_in(request: Any, response: Any) -> list[str | int]:
+    """Return the topics that a request names or has read, each as its name or as the number of its id."""
+    labels: list[str | UUID | None]
+    if type(request) is FetchRequest:
+        # A fetch in a session does not repeat the partitions that it has named before.
+        answered = () if response is None else response.topics
+        read = [topic for topic in answered if any(each.size or each.records for each in topic.partitions)]
+        labels = [topic.name or topic.topic_id for topic in (*request.topics, *read)]
+    elif type(request) is ProduceRequest:
+        labels = [topic.name or topic.topic_id for topic in request.topics]
+    else:
+        labels = [part.topic or part.topic_id for part in resources_named_in(request)]
+        if response is not None and hasattr(request, "share_session_epoch"):
+            read = [t for t in response.responses if any(getattr(p, "acquired_records", ()) for p in t.partitions)]
+            labels += [topic.topic_id for topic in read]
+    return list(dict.fromkeys([label if isinstance(label, str) else label.int for label in labels if label]))
 
 
 def remove_resources[M](message: M, should_remove: Callable[[ResourceRef], bool]) -> tuple[M, bool]:

@@ -28,7 +28,6 @@ from minikafka.core.records.batch import split_batches
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.wire.codec import RequestHeader
 from minikafka.core.wire.fetch import FetchRequest, FetchResponse
-from minikafka.core.wire.primitives import Buffer
 from minikafka.core.wire.produce import ProducePartitionResult, ProduceRequest, ProduceResponse
 from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
@@ -159,10 +158,11 @@ class ClientRequestObserver(RequestJournal):
         header: RequestHeader,
         frame: memoryview,
         request: Any,
-        buffers: Sequence[Buffer] | None,
+        answer: object,
         response: Any,
         faults: Sequence[ActiveFault] = (),
-        connection: int = 0,
+        *_: object,
+        **__: object,
     ) -> None:
         """Add the steps that a request and its response show."""
         self._broker = f"broker {broker}"

@@ -166,7 +166,7 @@ class Node:
             None if listener is None else partial(self._on_connection_made, listener.name),
         )
         if listener is not None and self._traffic is not None:
-            server.on_refused = partial(self._traffic.record_refusal, self.node_id)
+            server.on_refused = partial(self._traffic.record_refusal, self.node_id, self._environment.clock.wall_ms)
         if listener is not None and self._connections is not None:
             server.on_accepted = partial(self._connections.on_opened, self.node_id, listener.name)
             server.on_gone = self._connections.on_closed

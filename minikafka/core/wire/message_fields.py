@@ -6,7 +6,7 @@ quicker to define and to create.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any
 from uuid import UUID
@@ -48,6 +48,20 @@ def has_error(entity: Any, code: ErrorCode) -> bool:
                 return True
             unread += [getattr(value, name) for name in field_names(type(value))]
     return False
+
+
+def error_codes_in(value: Any) -> Iterator[ErrorCode]:
+    """Yield the error codes in a response and in all its structs, without NONE."""
+    if isinstance(value, (tuple, list)):
+        for item in value:
+            yield from error_codes_in(item)
+        return
+    for name in field_names(type(value)):
+        field_value = getattr(value, name)
+        if not name.endswith("error_code"):
+            yield from error_codes_in(field_value)
+        elif field_value is not None and int(getattr(field_value, "value", field_value)) != ErrorCode.NONE:
+            yield ErrorCode(int(getattr(field_value, "value", field_value)))
 
 
 def throttle_ms_of(response: Any) -> int:

@@ -2,13 +2,14 @@
 
 import { act } from "./actions.js";
 import * as api from "./api.js";
-import { byId, count, duration, formatCount, h, pill, showLine, showTable } from "./dom.js";
+import { byId, clock, count, duration, formatCount, h, pill, showLine, showTable } from "./dom.js";
 import { errorText } from "./notices.js";
 import { Refresher } from "./refresher.js";
 
 const FAULT_HEADS = ["Fault", "Requests", "What happens", "Hits", "State", ""];
-const REQUEST_HEADS = ["API", "Client", "Broker", "Topics", "Result"];
+const REQUEST_HEADS = ["Received", "API", "Client", "Broker", "Topics and offsets", "Result"];
 const SHOWN = 50;
+const PARTITIONS_SHOWN = 4;
 const FILTERS = { topic: "for topic", partition: "partition", group: "of group", transactional_id: "of transaction", client_id: "from client", broker: "to broker" };
 
 export class Requests {
@@ -103,9 +104,18 @@ function describeEffect({ error, drop, hold, delay_ms: delayMs, throttle_ms: thr
 
 function requestRow(request) {
   return [
-    request.api === "" ? "–" : `${request.api} v${request.version}`, request.client_id || "–", count(request.broker),
-    request.topics.join(", ") || "–", `${describeResult(request)}${describeCause(request)}`,
+    clock(request.time_ms), request.api === "" ? "–" : `${request.api} v${request.version}`, request.client_id || "–", count(request.broker),
+    describeOffsets(request) || request.topics.join(", ") || "–", `${describeResult(request)}${describeCause(request)}`,
   ];
+}
+
+/** List the partitions in which a request has written, read or committed; "" if there are none. */
+function describeOffsets({ partitions }) {
+  const used = partitions.filter((each) => each.start_offset !== null);
+  const parts = used.slice(0, PARTITIONS_SHOWN).map(({ topic, partition, start_offset: start, end_offset: end }) =>
+    `${topic}-${partition} ${end - start > 1 ? `offsets ${start} to ${end - 1}` : `offset ${start}`}`);
+  if (used.length > parts.length) parts.push(`and ${count(used.length - parts.length)} more`);
+  return parts.join(", ");
 }
 
 function describeCause({ answered, errors, faults }) {

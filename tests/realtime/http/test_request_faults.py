@@ -38,6 +38,26 @@ async def test_fault_rule_added_over_http_fires_and_is_listed() -> None:
         fits(found, "requests")
         errors = [each["errors"] for each in found.value["requests"]]
         assert errors == [["NOT_LEADER_OR_FOLLOWER"], []]
+        assert [each["partitions"] for each in found.value["requests"]] == [
+            [{"topic": "orders", "partition": 0, "start_offset": None, "end_offset": None}],
+            [{"topic": "orders", "partition": 0, "start_offset": 0, "end_offset": 1}],
+        ]
+        times = [each["time_ms"] for each in found.value["requests"]]
+        assert times == [each.time_ms for each in api.cluster.requests.filter(api="Produce")]
+
+
+@pytest.mark.long
+async def test_filter_for_a_dropped_request_is_a_conflict_instead_of_an_empty_list() -> None:
+    async with serving() as api:
+        await api.cluster.create_topic("orders")
+        for client_id, count in (("early", 1), ("late", ENTRIES_MAX)):
+            client = api.cluster.client(client_id=client_id)
+            for _ in range(count):
+                await client.produce("orders", 0, [b"a"])
+        answer = await api.get("/v1/requests?api=Produce&client_id=early")
+        assert answer.error == (409, "OFFSET_OUT_OF_RANGE")
+        assert "has dropped one that does: Produce from 'early'" in answer.value["error"]["message"]
+        assert (await api.get("/v1/requests?client_id=other")).value == {"requests": []}
 
 
 async def test_invalid_fault_rules_are_refused() -> None:
@@ -71,7 +91,9 @@ async def test_spent_fault_and_its_request_are_listed_after_other_requests() -> 
             found = await api.get("/v1/requests?faulted=true")
             fits(found, "requests")
             assert [(each["api"], each["acks"]) for each in found.value["requests"]] == [("Produce", -1)]
-        assert not any(request.faults for request in api.cluster.requests)
+        faulted, following = api.cluster.requests[:2]
+        assert faulted.partitions[0].start_offset == 0
+        assert following.partitions[0].start_offset > 1  # the writes between them have been dropped
         listed = await api.get("/v1/faults")
         fits(listed, "faults")
         assert (listed.value["faults"], [each["fired"] for each in listed.value["spent"]]) == ([], [1])
