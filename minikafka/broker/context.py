@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from minikafka.broker.broker import Broker
-    from minikafka.broker.clients.write import Write
+    from minikafka.broker.clients.write import Append, Write
     from minikafka.broker.shared_rounds import SharedRound
     from minikafka.core.base.ids import Offset, TopicPartition
     from minikafka.core.metadata.image import MetadataImage
@@ -46,6 +46,7 @@ class RequestContext(Struct):
         shared_round: the round of replication that this Produce request may join.
         sent_ms: as `received_ms`, but before a fault has held the request; 0 if none has.
         writes: collects the batches of a Produce request, until the history of clients learns of its response.
+        appends: collects their offsets for the request log, also with acks=0.
     """
 
     broker: Broker
@@ -66,6 +67,7 @@ class RequestContext(Struct):
     shared_round: SharedRound | None = None
     sent_ms: int = 0
     writes: list[Write] | None = None
+    appends: list[Append] | None = None
 
     @property
     def image(self) -> MetadataImage:

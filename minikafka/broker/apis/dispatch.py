@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Coroutine, Mapping, Sequence
 from functools import partial
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import REGISTERED, CloseConnection, Registration
 from minikafka.broker.broker import Broker
@@ -129,9 +129,8 @@ class Dispatcher:
             connection_record_id=connection.record_id,
         )
         if key == _PRODUCE and connection.record_id:
-            context.writes = slot.writes = []
-            if request.acks:
-                slot.receipts = slot.writes
+            context.writes = slot.receipts = []
+            context.appends = slot.appends = []
             transit = connection.transit
             context.sent_ms = slot.linked_ms if transit is None else context.received_ms - transit.waited_ms()
         self._handle_decoded_frame(header, request, context, connection, slot, frame)
@@ -224,7 +223,8 @@ class Dispatcher:
             header, request = decoded
             frame, slot = following, connection.take_frame(following)
             slot.time_ms = time_ms
-            context.writes = slot.writes = slot.receipts = []
+            context.writes = slot.receipts = []
+            context.appends = slot.appends = []
 
         def respond_in_order() -> None:
             for handled in joined:
@@ -288,10 +288,10 @@ class Dispatcher:
         if api_key != _PRODUCE:
             return handle(registration, request, context)
         writes = context.writes = []
+        context.appends = []
 
         def note_response(response: Any) -> Any:
-            if cast("ProduceRequest", request).acks:
-                self._clients.writes.on_answered(writes)
+            self._clients.writes.on_answered(writes)
             return response
 
         return map_deferred(handle(registration, request, context), note_response)
@@ -352,10 +352,10 @@ class Dispatcher:
             try:
                 response = done.result()
             except BaseException as error:
-                journal.add_in_process_request(broker, header, request, None, faults, time_ms, context.writes)
+                journal.add_in_process_request(broker, header, request, None, faults, time_ms, context.appends)
                 later.set_exception(error)
                 return
-            entry = journal.add_in_process_request(broker, header, request, response, faults, time_ms, context.writes)
+            entry = journal.add_in_process_request(broker, header, request, response, faults, time_ms, context.appends)
             self._clients.on_exchange(0, request, entry, header)
             later.set_result(response)
 
@@ -519,7 +519,7 @@ class Dispatcher:
         """Record a client's request that ends its connection instead of getting a response."""
         journal, broker, connection = self._traffic.journal, self._broker.node_id, slot.connection.record_id
         entry = journal.add_socket_request(
-            broker, header, frame, request, reason, None, faults, connection, slot.time_ms, slot.writes
+            broker, header, frame, request, reason, None, faults, connection, slot.time_ms, slot.appends
         )
         if connection and header.api_key == ApiKey.PRODUCE:  # its records may be stored all the same
             self._clients.on_exchange(connection, request, entry, header)
@@ -614,7 +614,7 @@ class Dispatcher:
                 buffers, response = (), None  # a fetch can outlast its consumer, which then gets none of the records
             broker, record_id = self._broker.node_id, connection.record_id
             entry = self._traffic.journal.add_socket_request(
-                broker, header, client_frame, request, buffers, response, faults, record_id, slot.time_ms, slot.writes
+                broker, header, client_frame, request, buffers, response, faults, record_id, slot.time_ms, slot.appends
             )
             if record_id:
                 self._clients.on_exchange(record_id, request, entry, header)

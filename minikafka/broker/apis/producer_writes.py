@@ -19,6 +19,8 @@ def note_append(
     partition: Partition, batch: Batch, info: AppendInfo, acks: int, now_timestamp_ms: int, context: RequestContext
 ) -> Write:
     """Note a batch that a leader has accepted. If its response gets an error later, so must the result."""
+    if context.appends is not None:
+        context.appends.append((partition.topic_partition, partition.topic_id, info))
     shared = context.shared_round
     write = None if shared is None else shared.open_write
     if write is not None and write.partition is partition.topic_partition and batch.producer_id < 0:
@@ -40,9 +42,9 @@ def note_append(
         now_timestamp_ms,
         sent_ms,
     )
-    if context.writes is not None:
+    if acks and context.writes is not None:
         context.writes.append(write)
-    if not acks or context.writes is None:
+    else:
         write.answered_ms = sent_ms
     ledger = broker.replicas.clients.writes
     if events := ledger.on_appended(write, batch, partition.log, is_retry=info.duplicate):

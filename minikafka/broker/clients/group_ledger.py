@@ -94,6 +94,11 @@ class GroupLedger:
                 self.ownership.review(connection)
         return progress.possible_trails()
 
+    def readers_of(self, topic_id: TopicId, partition: TopicPartition) -> Collection[str]:
+        """Return the groups that have read a partition, or subscribe to its topic."""
+        reads = self._partitions.get((topic_id, partition.partition))
+        return {*self._subscribers.get(partition.topic, ()), *(() if reads is None else reads.groups)}
+
     def unowned_readings(self, topic_id: TopicId, index: int) -> list[Reading]:
         """Return the latest readings of a partition that belong to no group."""
         return [each for each in self.reads(topic_id, index).unproven if not each.connection.owners]

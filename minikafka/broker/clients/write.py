@@ -5,6 +5,10 @@ from __future__ import annotations
 from msgspec import Struct
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
+from minikafka.core.log.segment import AppendInfo
+
+type Append = tuple[TopicPartition, TopicId, AppendInfo]
+"""Where one batch of a request is. The request log keeps this, because a `Write` can span several requests."""
 
 
 class Write(Struct, eq=False, gc=False):

@@ -96,10 +96,10 @@ class ResponseSlot:
         receipts: what `Connection.on_delivered` gets once the client has the response.
         linked_ms: the monotonic time at which a faulty link took the request; 0 if none did.
         time_ms: the wall-clock time at which the broker took up the request.
-        writes: the batches that a Produce request has stored, even if it expects no response.
+        appends: the batches that a Produce request has stored, even if it expects no response.
     """
 
-    __slots__ = ("api_key", "buffers", "connection", "done", "linked_ms", "receipts", "time_ms", "writes")
+    __slots__ = ("api_key", "appends", "buffers", "connection", "done", "linked_ms", "receipts", "time_ms")
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
@@ -108,7 +108,7 @@ class ResponseSlot:
         self.done = False
         self.receipts: list[Any] | None = None
         self.linked_ms = self.time_ms = 0
-        self.writes: list[Any] | None = None
+        self.appends: list[Any] | None = None
 
     def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response, length included; empty if the request has none (acks=0)."""

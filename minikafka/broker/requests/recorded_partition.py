@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 from uuid import UUID
 
-from minikafka.broker.clients.write import Write
+from minikafka.broker.clients.write import Append
 from minikafka.broker.requests.fetched_offsets import FetchedRange
 from minikafka.broker.requests.request_parts import resources_named_in
 
@@ -35,13 +35,13 @@ class RecordedPartition:
     end_offset: int | None = None
 
 
-def written_partitions(request: Any, writes: Sequence[Write], name_of: TopicNamer) -> Iterator[RecordedPartition]:
+def written_partitions(request: Any, appends: Sequence[Append], name_of: TopicNamer) -> Iterator[RecordedPartition]:
     """Yield the partitions of a Produce request."""
     for topic in request.topics:
         stored = {
-            write.partition.partition: (write.start, write.end)
-            for write in writes
-            if write.partition.topic == topic.name or write.topic_id == topic.topic_id
+            partition.partition: (info.base_offset, info.last_offset + 1)
+            for partition, topic_id, info in appends
+            if partition.topic == topic.name or topic_id == topic.topic_id
         }
         name = name_of(topic.name or topic.topic_id)
         yield from (RecordedPartition(name, each.index, *stored.get(each.index, ())) for each in topic.partitions)

@@ -25,7 +25,7 @@ from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 
 if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Write
+    from minikafka.broker.clients.write import Append
     from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
 
 ENTRIES_MAX = 5_000
@@ -174,7 +174,7 @@ class RequestJournal:
         faults: Sequence[ActiveFault] = (),
         connection: int = 0,
         time_ms: int = 0,
-        writes: Sequence[Write] | None = None,
+        appends: Sequence[Append] | None = None,
     ) -> Entry | None:
         """Record a request from a socket, and return its entry; None if a subclass keeps no requests.
 
@@ -182,7 +182,7 @@ class RequestJournal:
             answer: the encoded response, or the reason for which the connection closes instead.
             connection: its id in `cluster.connections`.
             time_ms: when the broker received the request, on its wall clock.
-            writes: the batches that a Produce request has stored.
+            appends: the batches that a Produce request has stored.
         """
         size = len(frame)
         kept: Any = frame
@@ -199,7 +199,7 @@ class RequestJournal:
         is_plain_write = type(request) is ProduceRequest and not faults and request.topics
         section = self.ordinary if is_plain_write else self._section_for(header, request, response, faults, connection)
         before = section.added_bytes
-        entry = (next(self._numbers), time_ms, broker, header, kept, kept_answer, faults, connection, writes, before)
+        entry = (next(self._numbers), time_ms, broker, header, kept, kept_answer, faults, connection, appends, before)
         if not is_plain_write:
             section.add(entry, size, topics_named_in(request, response))
             return entry
@@ -227,7 +227,7 @@ class RequestJournal:
         response: Any,
         faults: Sequence[ActiveFault],
         time_ms: int,
-        writes: Sequence[Write] | None,
+        appends: Sequence[Append] | None,
     ) -> Entry | None:
         """Record a request from this process, which came as an object; see `add_socket_request`."""
         section, topics = self._section_for(header, request, response, faults, 0), topics_named_in(request, response)
@@ -244,7 +244,7 @@ class RequestJournal:
             response,
             faults,
             0,
-            writes,
+            appends,
             section.added_bytes,
         )
         section.add(entry, 2 * _OBJECT_BYTES, topics)

@@ -12,7 +12,7 @@ from functools import cached_property
 from typing import Any, NamedTuple, overload
 from uuid import UUID
 
-from minikafka.broker.clients.write import Write
+from minikafka.broker.clients.write import Append
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.fetched_offsets import FetchedRange, fetched_ranges
@@ -110,7 +110,7 @@ class Exchange(NamedTuple):
             which the broker closed the connection instead. None if the client got no response.
         faults: the fault rules that changed it.
         connection: the id in `cluster.connections`; 0 if there is none, or no request was read.
-        writes: the batches that a Produce request has stored.
+        appends: the batches that a Produce request has stored.
         earlier_bytes: the size of the entries that its section has had before it.
     """
 
@@ -122,7 +122,7 @@ class Exchange(NamedTuple):
     response: Any
     faults: Sequence[ActiveFault]
     connection: int
-    writes: Sequence[Write] | None
+    appends: Sequence[Append] | None
     earlier_bytes: int
 
 
@@ -203,7 +203,7 @@ class RecordedRequest:
             return ()
         match self._exchange.header.api_key:
             case ApiKey.PRODUCE:
-                return tuple(written_partitions(request, self._exchange.writes or (), self._name_of))
+                return tuple(written_partitions(request, self._exchange.appends or (), self._name_of))
             case ApiKey.FETCH:
                 return tuple(fetched_partitions(request, self._fetched_ranges(), self._name_of))
             case ApiKey.SHARE_FETCH:

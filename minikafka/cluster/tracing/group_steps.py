@@ -45,11 +45,8 @@ class GroupSteps:
     def sentences(self, match: Match, state: State) -> Steps[list[str]]:
         """Return the sentences of all groups that read the record's partition."""
         key, ledger = (match.topic_id, match.partition.partition), self._ledger
-        names = [
-            name
-            for name, group in ledger.groups.items()
-            if key in group.progress or match.partition.topic in group.subscriptions
-        ]
+        readers = ledger.readers_of(match.topic_id, match.partition)
+        names = [name for name in ledger.groups if name in readers] if len(readers) > GROUPS_MAX else list(readers)
         lines: list[str] = []
         for name in sorted(names[-GROUPS_MAX:]):
             if name in ledger.groups:

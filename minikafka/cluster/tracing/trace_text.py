@@ -40,13 +40,15 @@ def trace_text(
 ) -> Steps[Trace]:
     """Return the histories of the records that contain a text."""
     wanted, image = Containing(text), brokers.view.image()
-    topics = sorted(name for name in image.topics if not is_internal_topic(name) and name != _SCHEMAS_TOPIC)
     search = Search(brokers, wanted, None, progress or Progress())
-    if topic is not None:
+    if topic is None:
+        topics = sorted(name for name in image.topics if not is_internal_topic(name) and name != _SCHEMAS_TOPIC)
+    else:
         brokers.view.partitions(topic)  # raises the usual error
+        topics = [topic]
     if _SCHEMAS_TOPIC in image.topics:
         search.schemas = yield from _read_schemas(search)
-    yield from search.run(topics if topic is None else [topic])
+    yield from search.run(topics)
     if search.schemas is not None and search.schemas.failed:
         count = format_count(search.schemas.failed, "key or value").replace("key or values", "keys or values")
         search.gaps.insert(0, f"the JSON of {count} with a schema: {search.schemas.error}")

@@ -39,6 +39,8 @@ UNRELATED = {
     "elect_leader",
     # This searches the log of recent requests, which has a fixed limit.
     "requests",
+    # The causes of one group can be those of any client, so the route reads the whole cluster.
+    "summary",
 }
 
 
@@ -130,6 +132,7 @@ async def use_methods(api, costs):
         await use("wait_for_reader", TOPIC)
         for name in ("wait_for_group", "wait_consumed", "group", "missed_records"):
             await use(name, "billing")
+    await use("trace", "value", TOPIC)
     await use("coordinator", group="billing")
     await heartbeat(cluster, "billing", TOPIC, -1)
     await admin_of(cluster).delete_group("billing")
@@ -178,6 +181,9 @@ async def use_routes(api, costs):
     await use("wait_consumed", group="billing")
     await use("missed_records", "?group=billing")
     await use("missed_totals", "?group=billing")
+    await use("trace", f"?text=v&topic={TOPIC}")
+    await use("trace_progress", f"?text=v&topic={TOPIC}")
+    await use("record_history", "?offset=0")
     await use("replicas")
     await use("replica_record", "?offset=0")
     await heartbeat(cluster, "billing", TOPIC, -1)

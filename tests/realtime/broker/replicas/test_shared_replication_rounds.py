@@ -63,6 +63,9 @@ def test_history_of_clients_has_the_writes_of_a_round_in_their_order():
         assert len(noted) <= 10
         places = [(each.partition.partition, 0, offset) for each in noted for offset in range(each.start, each.end)]
         assert places == results
+        logged = [each.partitions[0] for each in kafka.requests.filter(api="Produce")[-60:]]
+        assert [(each.partition, 0, each.start_offset) for each in logged] == results
+        assert {each.end_offset - each.start_offset for each in logged} == {1}
         assert {each.reason for each in kafka.duplicate_records("orders")} <= {"sent-again", "slow-response"}
 
 
