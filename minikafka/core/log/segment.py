@@ -31,7 +31,7 @@ _NEVER = 2**63
 _ALWAYS = -(2**63) - 1
 
 
-class AppendInfo(Struct, frozen=True):
+class AppendInfo(Struct, frozen=True, gc=False):
     """The offsets at which a batch was appended."""
 
     base_offset: Offset
