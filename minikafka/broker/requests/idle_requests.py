@@ -42,14 +42,13 @@ class IdleRequests:
         """Return True if a request is idle, and remember it for the next one of its connection."""
         key = header.api_key
         if key == ApiKey.OFFSET_COMMIT:
-            has_failed = response is None or any(each.error_code for t in response.topics for each in t.partitions)
+            has_failed = response is None or _has_failed_commit(response)
             offsets = None if has_failed else _committed_offsets(request)
             return self._repeats(header, connection, request.group_id, offsets) and not has_failed
         if response is None:
             return False
         if key == ApiKey.FETCH:
-            partitions = (each for topic in response.topics for each in topic.partitions)
-            return not (response.error_code or any(each.size or each.error_code for each in partitions))
+            return _is_empty_fetch(response)
         if key in _WITH_ONE_ERROR:
             return not response.error_code
         if key == ApiKey.METADATA:
@@ -68,12 +67,31 @@ class IdleRequests:
         return previous == digest
 
 
+# These three run for each fetch or commit, where a generator would take twice as long as a loop.
+
+
+def _is_empty_fetch(response: Any) -> bool:
+    for topic in response.topics:
+        for each in topic.partitions:
+            if each.size or each.error_code:
+                return False
+    return not response.error_code
+
+
+def _has_failed_commit(response: Any) -> bool:
+    for topic in response.topics:
+        for each in topic.partitions:
+            if each.error_code:
+                return True
+    return False
+
+
 def _committed_offsets(request: Any) -> Hashable:
-    return frozenset(
-        (getattr(topic, "name", None) or topic.topic_id, each.partition_index, each.committed_offset)
-        for topic in request.topics
-        for each in topic.partitions
-    )
+    offsets = []
+    for topic in request.topics:
+        label = getattr(topic, "name", None) or getattr(getattr(topic, "topic_id", None), "int", 0)
+        offsets += [(label, each.partition_index, each.committed_offset) for each in topic.partitions]
+    return frozenset(offsets)
 
 
 def _metadata_errors(response: Any) -> frozenset[tuple[str | None, int]]:

@@ -109,7 +109,8 @@ class JournalSection:
             self.trim()
         broker, header = entry[2:4]
         for topic in topics or (None,):
-            self.note((broker, header.api_key, header.client_id, topic))
+            if (traits := (broker, header.api_key, header.client_id, topic)) not in self.traits:
+                self.note(traits)
 
     def note(self, traits: Traits) -> None:
         """Remember some traits, once their entry has been added."""

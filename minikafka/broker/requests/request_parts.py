@@ -81,21 +81,27 @@ def resources_named_in(message: Any) -> Iterator[ResourceRef]:
 
 
 def topics_named_in(request: Any, response: Any) -> list[str | int]:
-    """Return the topics that a request names or has read, each as its name or as the number of its id."""
-    labels: list[str | UUID | None]
+    """Return the topics that a request names or has read, each as its name or as the number of its id.
+
+    A topic can occur twice. Fetches and commits are frequent, so they do not take the general way.
+    """
     if type(request) is FetchRequest:
+        topics: list[Any] = [*request.topics]
         # A fetch in a session does not repeat the partitions that it has named before.
-        answered = () if response is None else response.topics
-        read = [topic for topic in answered if any(each.size or each.records for each in topic.partitions)]
-        labels = [topic.name or topic.topic_id for topic in (*request.topics, *read)]
-    elif type(request) is ProduceRequest:
-        labels = [topic.name or topic.topic_id for topic in request.topics]
+        for topic in () if response is None or not request.session_id else response.topics:
+            for each in topic.partitions:
+                if each.size or each.records:
+                    topics.append(topic)
+                    break
+        return [topic.name or (topic.topic_id or ZERO_ID).int for topic in topics]
+    if type(request) is ProduceRequest or hasattr(request, "generation_id_or_member_epoch"):
+        labels = [getattr(topic, "name", None) or getattr(topic, "topic_id", None) for topic in request.topics]
     else:
         labels = [part.topic or part.topic_id for part in resources_named_in(request)]
         if response is not None and hasattr(request, "share_session_epoch"):
             read = [t for t in response.responses if any(getattr(p, "acquired_records", ()) for p in t.partitions)]
             labels += [topic.topic_id for topic in read]
-    return list(dict.fromkeys([label if isinstance(label, str) else label.int for label in labels if label]))
+    return [label if isinstance(label, str) else label.int for label in labels if label]
 
 
 def remove_resources[M](message: M, should_remove: Callable[[ResourceRef], bool]) -> tuple[M, bool]:

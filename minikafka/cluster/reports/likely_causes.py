@@ -121,7 +121,7 @@ def _missed_expiries(
     refused = {
         connection.transactional_id
         for connection in connections
-        if any(request.errors for request in connection.last_requests.values())
+        if connection.transactional_id and any(request.errors for request in connection.last_requests.values())
     }
     for event in events:
         if isinstance(event, OffsetsExpired):
