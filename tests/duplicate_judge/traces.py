@@ -76,8 +76,7 @@ class TraceVerdict:
     def _mistakes(self, place, value, steps, *, is_only_copy):
         parts = {kind: [own for each, own in steps if each == kind] for kind in (*_SENTENCES, "unexpected")}
         yield from (f"no situation explains {sentence!r}" for (sentence,) in parts["unexpected"])
-        is_first_try = self._topic.situation == "repeated_transaction" and place not in self._copies
-        is_aborted = value in self._topic.aborted or is_first_try
+        is_aborted = value in self._topic.aborted and place not in self._copies  # a later transaction may repeat it
         if is_aborted != (("aborted",) in parts["outcome"]):
             yield "the outcome of its transaction"
         if parts["lost"]:
