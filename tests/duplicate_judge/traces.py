@@ -8,20 +8,20 @@ from collections import Counter
 from tests.duplicate_judge import write_truth
 
 _HEADING = r"(\S+)-(\d+) offset (\d+), .*value (\S+)$"
-_MEMBER = r"member (?:\S+ \()?([\w+/-]{8})\)?"
+_MEMBER = r"member (?:.+ \()?([\w+/-]{8})\)?"
 _SENTENCES = {
-    "wrote": r"written by (?:a client without an id|(\S+)) with acks=(\w+); (.*)",
+    "wrote": r"written by (?:a client without an id|(.+)) with acks=(\w+); (.*)",
     "retried": r"its idempotent retry was not stored again; (.*)",
-    "sent": rf"(sent|may have been sent)( again)? to group (\S+), (?:{_MEMBER}|client \S+|an unknown member)(.*)",
-    "departed": rf"{_MEMBER} (.*)",
-    "committed": r"group (\S+) has committed it; its offset is (\d+)",
+    "sent": rf"(sent|may have been sent)( again)? to group (\S+), (?:{_MEMBER}|client .+?|an unknown member)((?:[,;] .*)?)",
+    "departed": rf"{_MEMBER} ([a-z].*)",
+    "committed": r"group (\S+) has committed it, and continues at offset (\d+)",
     "uncommitted": r"group (\S+) has not committed it",
     "waiting": r"still waiting for group (\S+), which .*",
     "missed": r"group (\S+) has missed .*",
     "copy": r"a duplicate of \S+-(\d+) offset (\d+): .*",
     "outcome": r"its transaction was (committed|aborted).*",
     "lost": r"lost: .*",
-    "neutral": r"stored again as .*|the cluster knows no group that reads it|\(\d+ more retries\)|group \S+ may have missed .*",
+    "neutral": r"stored again as .*|sent to .*, whose group is unknown, if any|the cluster knows no group that reads it|\(\d+ more retries\)|group \S+ may have missed .*",
 }
 _DEPARTURES = {
     "disconnected without leaving": {"killed"},

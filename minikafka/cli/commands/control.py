@@ -70,7 +70,7 @@ def show_lost_records(**options: Any) -> int:
 
 
 @commands.command("trace")
-@argument("text", metavar="TEXT", help="A part of a record's key or value.")
+@argument("text", metavar="TEXT", help="A part of a record's key or value, in the same case.")
 @option("--topic", "-t", metavar="TOPIC", help="Search only this topic. Default: all but the internal ones.")
 @http_option
 @_servers_option

@@ -17,7 +17,7 @@ DuplicateReason: TypeAlias = Literal["unknown", "unacknowledged", "slow-response
 
 UNKNOWN_CAUSE = "the cluster has no history of the earlier write, so the cause is unknown"
 SENT_AGAIN_CAUSE = (
-    "the earlier write went well, so the application has written an equal record, "
+    "the brokers saw nothing wrong with the earlier write; the application has written an equal record, "
     "on purpose or because it has processed its input twice"
 )
 _WAIT = "wait for the result of a write, instead of sending it again after a timeout or an error"

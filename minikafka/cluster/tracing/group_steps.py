@@ -54,11 +54,23 @@ class GroupSteps:
             yield
         if others := names[:-GROUPS_MAX]:
             lines.append(f"(left out: {format_count(len(others), 'group')} that {_were(others)} used less recently)")
+        if clients := self._clients_without_group(match, is_aborted=state == "aborted"):
+            lines.append(f"sent to {name_some(clients)}, whose group is unknown, if any")
         if forgotten := list(ledger.forgotten):
             lines.append(f"the cluster has dropped the history of {name_some(forgotten)}, which may have been sent it")
-        elif not names and state == "readable":
+        elif not (names or clients) and state == "readable":
             lines.append("the cluster knows no group that reads it")
         return lines
+
+    def _clients_without_group(self, match: Match, *, is_aborted: bool) -> list[str]:
+        """A consumer with `assign()` shows its group only in its first commit."""
+        piece = match.record.offset, match.record.offset + 1, match.epoch
+        readers = (
+            format_client(each.connection.client_id)
+            for each in self._ledger.unowned_readings(match.topic_id, match.partition.partition)
+            if not (each.sent().gaps_within(*piece) or (is_aborted and each.connection.is_read_committed))
+        )
+        return list(dict.fromkeys(readers))
 
     def _of_group(self, name: str, progress: GroupProgress | None, match: Match, state: State) -> Iterator[str]:
         group, misses = self._facts_of(name)
@@ -89,7 +101,7 @@ class GroupSteps:
         elif group is None:
             yield f"the coordinator of group {name} is unavailable, so its commit is unknown"
         elif committed is not None and offset < committed:
-            yield f"group {name} has committed it; its offset is {committed}"
+            yield f"group {name} has committed it, and continues at offset {committed}"
         elif deliveries or is_unseen:
             yield f"group {name} has not committed it"
         else:
@@ -138,7 +150,7 @@ class GroupSteps:
             why = "slow"
         elif why == "left":
             return f"{_name(stint)} left the group before it had committed the record"
-        return f"{_name(stint)} {DEPARTURES[why][0]}"
+        return f"{_name(stint)} {DEPARTURES[why][0]}; it had not committed the record"
 
 
 def _was_sent(stint: Stint, match: Match, *, is_aborted: bool) -> bool:

@@ -9,6 +9,7 @@ from bisect import insort
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.duplicates.duplicate_records import index_writes
@@ -47,6 +48,7 @@ class Match(NamedTuple):
         producer_id: None outside a transaction.
         decoded: the JSON of its key and its value; empty without a schema.
         loss: the loss and the batch in it, if the record is lost.
+        is_partial: True if the text is only a part of a word. Such a match gives way to the others.
     """
 
     order: tuple[int, int]
@@ -57,6 +59,7 @@ class Match(NamedTuple):
     producer_id: int | None
     decoded: tuple[str, str] = ("", "")
     loss: tuple[Loss, LostBatch] | None = None
+    is_partial: bool = False
 
     @property
     def place(self) -> tuple[TopicPartition, LeaderEpoch, Offset]:
@@ -117,6 +120,7 @@ class Search:
             except KafkaError as error:
                 self.gaps.append(f"the rest of {topic}: {error.message}")
         self.gaps += self._deletions
+        self.matches.sort(key=attrgetter("order", "place"))
 
     def _search_lost(self, topic: str, topic_id: TopicId) -> Steps[None]:
         report = self.brokers.losses.report(topic)
@@ -197,14 +201,19 @@ class Search:
             for record, decoded in zip(records, texts, strict=True):
                 if matches(record, decoded[0] + decoded[1]) and record.offset in offsets:
                     self.count += 1
-                    # The later records of a log are no earlier, so they are only counted.
-                    if len(self.matches) < MATCHES_MAX or (last or former).order < self.matches[-1].order:
-                        last = self._add(batch, record, decoded, last or former)
+                    last = self._offer(batch, record, decoded, last or former)
         return last
 
-    def _add(self, batch: Batch, record: DecodedRecord, decoded: tuple[str, str], former: Match) -> Match:
-        match = self._describe(batch, record, former._replace(decoded=decoded))
-        insort(self.matches, match, key=lambda each: each.order)
+    def _offer(self, batch: Batch, record: DecodedRecord, decoded: tuple[str, str], former: Match) -> Match:
+        """Keep a match if it is among the first. Return it, or else `former`, which is no later."""
+        worst = self.matches[-1] if len(self.matches) == MATCHES_MAX else None
+        if worst is not None and not worst.is_partial and worst.order <= former.order:
+            return former
+        is_partial = self.wanted.is_only_in_longer_word(record, decoded[0] + decoded[1])
+        if worst is not None and (worst.is_partial, worst.order) <= (is_partial, former.order):
+            return former
+        match = self._describe(batch, record, former._replace(decoded=decoded, is_partial=is_partial))
+        insort(self.matches, match, key=attrgetter("is_partial", "order"))
         del self.matches[MATCHES_MAX:]
         return match
 

@@ -56,10 +56,11 @@ def trace_text(
     lines = [line for match, own in zip(search.matches, histories, strict=True) for line in (_heading(match), *own)]
     scope = f"{format_count(search.records, 'record')} of {topic or format_count(len(topics), 'topic')}"
     if not search.count:
-        lines.append(f"No record contains {_preview(wanted.data)}. Searched {scope}.")
+        searched = " that could be searched" * bool(search.gaps)
+        lines.append(f"No record{searched} contains {_preview(wanted.data)}. Searched {scope}.")
     elif others := search.count - len(search.matches):
         more = f"{others:,} more {'record contains' if others == 1 else 'records contain'} it"
-        lines.append(f"… and {more}. To see fewer, give a longer text or a topic.")
+        lines.append(f"… and {more}, perhaps also copies of those above. To see fewer, give a longer text or a topic.")
     lines += [f"Not searched: {gap}." for gap in search.gaps[:_GAPS_MAX]]
     if others := len(search.gaps[_GAPS_MAX:]):
         lines.append(f"Not searched: {others:,} more of such parts.")
@@ -137,4 +138,4 @@ def _heading(match: Match) -> str:
 def _preview(data: bytes) -> str:
     """Return the beginning of a key or a value, with an escape for each byte that is no text."""
     text = data[: 4 * _SHOWN_CHARACTERS_MAX + 4].decode(errors="backslashreplace")
-    return clip_text(escape_control_characters(text), _SHOWN_CHARACTERS_MAX) or "(empty)"
+    return clip_text(escape_control_characters(text).replace("\t", r"\t"), _SHOWN_CHARACTERS_MAX) or "(empty)"

@@ -25,8 +25,9 @@ class Tracer:
         missed it. "Sent" includes records that a client has prefetched and never handed to its application.
 
         The search distinguishes upper and lower case. It finds a key or a value with a schema by the JSON that
-        `minikafka consume --decode` shows. The text has the first twenty matches, counts the others, and names what
-        could not be searched, such as deleted records. Its wording is for people, and may change in any release.
+        `minikafka consume --decode` shows. The result has the first twenty matches, and counts the others. If there are
+        more, it prefers whole words, such as `order-17` to `order-170`. It also names what could not be searched, such as
+        deleted records. Its wording is for people, and may change in any release.
 
         Args:
             text: a part of a key or a value.

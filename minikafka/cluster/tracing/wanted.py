@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from contextlib import suppress
 from typing import Protocol
 
@@ -25,6 +26,9 @@ class Wanted(Protocol):
     def matches(self, record: DecodedRecord, decoded: str) -> bool:
         """Return True for a match. `decoded` has the JSON of its key and value if they have a schema."""
 
+    def is_only_in_longer_word(self, record: DecodedRecord, decoded: str) -> bool:
+        """Return True for a match such as `order-170` for `order-17`."""
+
 
 class Containing:
     """The records whose key or value contains a text."""
@@ -43,6 +47,7 @@ class Containing:
             # Many producers write JSON in ASCII.
             self._texts = tuple(dict.fromkeys((*forms_in_json(data.decode()), json.dumps(data.decode())[1:-1])))
         self._forms = [each.encode() for each in self._texts] or [data]
+        self._word = re.compile(b"|".join(map(_as_word, self._forms)))
 
     def may_be_in(self, body: bytes) -> bool:
         """Return True if the bytes contain the text."""
@@ -56,6 +61,16 @@ class Containing:
         if self.may_be_in(record.key or b"") or self.may_be_in(record.value or b""):
             return True
         return bool(decoded) and any(each in decoded for each in self._texts)
+
+    def is_only_in_longer_word(self, record: DecodedRecord, decoded: str) -> bool:
+        """Return True if a letter or a digit continues the text wherever it occurs."""
+        parts = record.key or b"", record.value or b"", decoded.encode(errors="replace")
+        return not any(map(self._word.search, parts))
+
+
+def _as_word(form: bytes) -> bytes:
+    before, after = rb"(?<![A-Za-z0-9])" * form[:1].isalnum(), rb"(?![A-Za-z0-9])" * form[-1:].isalnum()
+    return before + re.escape(form) + after
 
 
 class Equal:
@@ -71,3 +86,7 @@ class Equal:
     def matches(self, record: DecodedRecord, decoded: str) -> bool:
         """Return True if both are equal."""
         return record.key == self._key and record.value == self._value
+
+    def is_only_in_longer_word(self, record: DecodedRecord, decoded: str) -> bool:
+        """Return False, because all matches are alike."""
+        return False

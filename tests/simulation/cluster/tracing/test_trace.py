@@ -52,6 +52,26 @@ async def test_first_twenty_matches_are_shown_and_the_others_are_counted(s):
 
 
 @simulated
+async def test_whole_word_and_its_copy_are_shown_although_longer_ones_came_first(s):
+    await s.cluster.produce(
+        "orders", [*(f"order-{100 + each}" for each in range(25)), "order-1", "order-1"], partition=0
+    )
+    text = s.cluster.trace("order-1")
+    assert headings(text) == [f"orders-0 offset {each}" for each in (*range(18), 25, 26)]
+    assert "stored again as orders-0 offset 26" in text
+
+
+@simulated
+async def test_reader_whose_group_is_unknown_is_named(s):
+    await s.cluster.produce("orders", "tea", partition=0)
+    async with AIOKafkaConsumer(bootstrap_servers=s.bootstrap_servers, client_id="audit") as reader:
+        reader.assign([ORDERS])
+        reader.seek(ORDERS, 0)
+        await reader.getone()
+    assert s.cluster.trace("tea").endswith("sent to client audit, whose group is unknown, if any")
+
+
+@simulated
 async def test_bytes_json_and_control_characters_are_found_and_stay_text(s):
     await s.cluster.produce("orders", [b"\xff\x00\x1b[2J\n", b'{"name":"Zo\\u00eb \\"Z\\""}'], key="a\nb", partition=0)
     assert s.cluster.trace(b"\xff\x00").splitlines()[0] == r"orders-0 offset 0, key a\nb, value \xff\x00\x1b[2J\n"
@@ -145,7 +165,9 @@ async def test_lost_record_and_its_successor_at_one_offset_have_their_own_histor
     await s.cluster.produce("orders", "order-17")
     await s.cluster.crash(leader)
     await s.cluster.restart(follower)
-    assert "Not searched: orders-0, which has no running leader" in s.cluster.trace("order")
+    first, gap = s.cluster.trace("order").splitlines()
+    assert first.startswith("No record that could be searched contains order.")
+    assert gap == "Not searched: orders-0, which has no running leader."
     await s.cluster.elect_leader("orders", 0, unclean=True)
     await s.cluster.produce("orders", "order-18")
     lost, stored = s.cluster.trace("order-17"), s.cluster.trace("order-18")
