@@ -8,7 +8,7 @@ from collections import Counter
 from tests.duplicate_judge import write_truth
 
 _HEADING = r"(\S+)-(\d+) offset (\d+), .*value (\S+)$"
-_MEMBER = r"member (?:.+ \()?([\w+/-]{8})\)?"
+_MEMBER = r"member (?:.+? \()?([\w+/-]{8})\)?"
 _SENTENCES = {
     "wrote": r"written by (?:a client without an id|(.+)) with acks=(\w+); (.*)",
     "retried": r"its idempotent retry was not stored again; (.*)",

@@ -336,7 +336,7 @@ class RequestLog(Sequence[RecordedRequest]):
         if not found and (problem := next(filter(None, dropped), None)):
             raise RuntimeError(
                 f"no request in the log matches, but the log keeps only the newest requests, and has dropped {problem}. "
-                "Ask earlier"
+                "Ask earlier, or call requests.clear() before the requests that you want to find"
             )
         return found
 
