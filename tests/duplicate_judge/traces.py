@@ -99,17 +99,14 @@ class TraceVerdict:
         self.counts["traced deliveries that are uncertain"] += sum(own[0] != "sent" for own in sent)
         if any(member not in named for member in received):
             yield f"a member of {group.name} has got it, and is not named"
+        elif received and named.index(received[0]) > len(named) - 1 - named[::-1].index(received[-1]):
+            yield f"the order of the members of {group.name}"
         if any(member is None and own[3] for member, own in zip(named, sent, strict=True)):
             self.counts["traced members whose id the schedule has not learned"] += 1
         has_sought = any(entry.action == "seek" for entry in group.entries)
         if any("went back behind" in own[4] for own in sent) and not has_sought:
             yield f"no member of {group.name} has sought"
-        for short_id, words in parts["departed"]:
-            if (member := _member_with(group, short_id)) is not None:
-                actions = {entry.action for entry in group.entries if entry.member is member}
-                allowed = next((own for start, own in _DEPARTURES.items() if words.startswith(start)), set())
-                if allowed is not None and not allowed & actions:
-                    yield f"the departure of {member.name}"
+        yield from _mistakes_of_departures(group, parts)
         if is_aborted:
             return
         is_committed = self._cluster.group(group.name).committed.get((self._topic.name, place[0]), 0) > place[1]
@@ -123,6 +120,15 @@ class TraceVerdict:
             yield f"the commit of {group.name}"
         if "missed" in said and received:
             yield f"{group.name} has not missed it"
+
+
+def _mistakes_of_departures(group, parts):
+    for short_id, words in parts["departed"]:
+        if (member := _member_with(group, short_id)) is not None:
+            actions = {entry.action for entry in group.entries if entry.member is member}
+            allowed = next((own for start, own in _DEPARTURES.items() if words.startswith(start)), set())
+            if allowed is not None and not allowed & actions:
+                yield f"the departure of {member.name}"
 
 
 def _member_with(group, short_id):

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import partial
+from itertools import pairwise
 from random import Random
 
 from tests.duplicate_judge import details, wording, write_truth
@@ -213,5 +214,13 @@ class Verdict:
         # If the library commits by itself, the account has only the seek that allows a lower offset.
         seeks = [entry.detail for entry in group.entries if entry.action == "seek"]
         for event in events:
-            if not any(event.partition == partition and offset <= event.offset for partition, offset in seeks):
+            has_sought = any(event.partition == partition and offset <= event.offset for partition, offset in seeks)
+            if not (has_sought or (group.commit == "auto" and self._has_library_committed(event))):
                 self.problems.append(f"false event: {event}")
+
+    def _has_library_committed(self, event):
+        """kafka-go can commit an old offset in a rebalance. Only its requests show that."""
+        requests = self.cluster.requests.filter(api="OffsetCommit", topic=event.topic)
+        commits = [each for own in requests if own.request.group_id == event.group for each in own.partitions]
+        offsets = [each.start_offset for each in commits if each.partition == event.partition]
+        return (event.previous, event.offset) in pairwise(offsets)

@@ -38,10 +38,11 @@ def classify_expiry(consumer: Consumer) -> Departure:
 
 def end_tenure(tenure: Tenure, departure: Departure, group: GroupHistory, writes: WriteLedger, now_ms: int) -> None:
     """Note a departure, and whether the member has held uncommitted records for its rebalance timeout."""
+    for progress in group.progress.values():
+        progress.catch_up()  # an earlier handover must not be blamed on this departure
     tenure.departure, tenure.departed_ms = departure, now_ms
     since_ms = now_ms - _TOLERANCE * tenure.rebalance_timeout_ms
     for progress in group.progress.values() if tenure.joined_ms <= since_ms else ():
-        progress.catch_up()
         for trail in progress.trails:
             reading, first = trail.reading, max(trail.next_unconfirmed, progress.committed or 0)
             if trail.tenure is not tenure or reading is None or first >= reading.records_end:

@@ -74,6 +74,10 @@ class Stints(list[Stint]):
         if len(self) > STINTS_MAX:
             self[:2] = [Stint(None, sent=self[0].sent | self[1].sent)]
 
+    def consumer_of(self, reading: Reading) -> Consumer | None:
+        """Return the consumer that has last used a reading."""
+        return next((each.consumer for each in reversed(self) if reading in each.readings), None)
+
     def sent_to(self, reading: Reading) -> RecordSet:
         """Return the records of the stint to which a reading belongs."""
         for stint in reversed(self):

@@ -165,6 +165,7 @@ class Trail:
             if reading is not self.reading and reading.last_fetch_ms > self.fetched_ms + 1 and self._has_stopped():
                 # A connection got the partition back, and goes on where it was.
                 self.reading, self.start, self.lowest = reading, min(self.start, cursor), min(self.lowest, cursor)
+                self._hand_back(reading, cursor)
             if cursor < reading.end:
                 if self.handovers and cursor < self.handovers[-1].end and reading is self.reading:
                     self._note_resent((cursor, reading.end, reading.epoch))
@@ -177,6 +178,15 @@ class Trail:
         self.change_count += 1
         if self.change_count % (RANGES_MAX // 4) == 0:
             self.fold()
+
+    def _hand_back(self, reading: Reading, offset: Offset) -> None:
+        """Note a handover to a former member, which needed no new position because it was at the committed offset."""
+        consumer = self.stints.consumer_of(reading)
+        tenure = None if consumer is None else consumer.tenure
+        if consumer is not None and tenure is not None and tenure is not self.tenure and tenure.departure is None:
+            self._hand_over(tenure, offset, None)
+            self.tenure = tenure
+            self.stints.follow(consumer, reading)
 
     def _note_resent(self, piece: Piece) -> None:
         last = self.handovers[-1]
