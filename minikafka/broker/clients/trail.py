@@ -184,7 +184,11 @@ class Trail:
         consumer = self.stints.consumer_of(reading)
         tenure = None if consumer is None else consumer.tenure
         if consumer is not None and tenure is not None and tenure is not self.tenure and tenure.departure is None:
-            self._hand_over(tenure, offset, None)
+            # The Java client keeps what a fetch has brought after it had lost the partition, and may use it now.
+            kept = sorted(self.stints.sent_to(reading) & self.stints[-1].sent & RecordSet(self.pending))
+            self._hand_over(tenure, min([offset, *(start for start, _, _ in kept)]), None)
+            for piece in kept if self.handovers and self.handovers[-1].successor is tenure else ():
+                self._note_resent(piece)
             self.tenure = tenure
             self.stints.follow(consumer, reading)
 
