@@ -27,7 +27,7 @@ NOT_OFFERED = {
         move_leader reassign remove_voter retire_broker rotate_certificate set_config set_quotas
         subscribe_client_metrics""",
     "views inside the brokers": (
-        "client_metrics committed_by connections events log_bytes lost_records missed_records requests wait_for_reader"
+        "client_metrics committed_by connections events log_bytes lost_records missed_records requests trace wait_for_reader"
     ),
     "parts of our own setup": """addresses ca_file listeners load_balancer schema_registry_url
         fail_schema_registry heal_schema_registry set_schema_registry_users start_schema_registry

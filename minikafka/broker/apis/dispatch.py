@@ -8,6 +8,7 @@ a round of replication. Counterpart: KafkaRequestHandler and KafkaApis.handle.
 from __future__ import annotations
 
 from collections.abc import Coroutine, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any
@@ -347,15 +348,15 @@ class Dispatcher:
         later: Deferred[Any] = Deferred()
 
         def record_in_journal(done: Deferred[Any]) -> None:
-            journal = self._traffic.journal
-            broker = self._broker.node_id
+            journal, broker, appends = self._traffic.journal, self._broker.node_id, context.appends
             try:
                 response = done.result()
+                entry = journal.add_in_process_request(broker, header, request, response, faults, time_ms, appends)
             except BaseException as error:
-                journal.add_in_process_request(broker, header, request, None, faults, time_ms, context.appends)
+                with suppress(AttributeError, TypeError):  # a field has the wrong type, which `error` reports
+                    journal.add_in_process_request(broker, header, request, None, faults, time_ms, appends)
                 later.set_exception(error)
                 return
-            entry = journal.add_in_process_request(broker, header, request, response, faults, time_ms, context.appends)
             self._clients.on_exchange(0, request, entry, header)
             later.set_result(response)
 

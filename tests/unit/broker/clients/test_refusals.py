@@ -31,7 +31,9 @@ def play(script):
         if "-" in step:
             refusals.on_refused(partition, batch, ErrorCode.NOT_ENOUGH_REPLICAS, "shop", connection, now_ms)
             continue
-        write = Write(partition, UUID(int=1), len(log), batch.next_offset, 0, "shop", 1, connection, False, now_ms)
+        write = Write(
+            partition, UUID(int=1), len(log), batch.next_offset, 0, "shop", 1, connection, False, -1, now_ms, now_ms
+        )
         log += letters
         found += [log[each.event.offset] for each in refusals.on_stored(LOG, batch, write)]
         if "?" in step:
