@@ -59,7 +59,7 @@ def test_outage_does_not_look_like_no_causes(page: Any, shot: Callable[[str], No
         leave(page)
 
 
-def test_page_asks_seldom_and_only_on_the_cluster_view(page: Any) -> None:
+def test_console_requests_the_summary_rarely_and_only_on_the_cluster_view(page: Any) -> None:
     asked = []
     page.on("request", lambda request: request.url.endswith("/v1/summary") and asked.append(request))
     with running("--topic", "orders") as up, load(up, "orders", 1):

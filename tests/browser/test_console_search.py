@@ -254,7 +254,9 @@ def test_tombstone_reaches_the_partition_of_its_key(
     page.wait_for_selector(f"#produced:text('Sent to partition {zlib.crc32(b'7') % 4}')")
 
 
-def test_open_record_shows_its_history_as_text(page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]) -> None:
+def test_expanded_record_shows_its_history_with_the_client_id_escaped(
+    page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]
+) -> None:
     kafka.create_topic("orders")
     for _ in range(2):
         kafka.client(client_id="<b>shop</b>").produce("orders", 0, [b"one coffee"])

@@ -21,7 +21,7 @@ _SENTENCES = {
     "copy": r"a duplicate of \S+-(\d+) offset (\d+): .*",
     "outcome": r"its transaction was (committed|aborted).*",
     "lost": r"lost: .*",
-    "neutral": r"stored again as .*|sent to .*, whose group is unknown, if any|the cluster knows no group that reads it|\(\d+ more retries\)|group \S+ may have missed .*",
+    "neutral": r"stored again as .*|sent to .*, without a known group|the cluster knows no group that reads it|\(\d+ more retries\)|group \S+ may have missed .*",
 }
 _DEPARTURES = {
     "disconnected without leaving": {"killed"},

@@ -55,7 +55,7 @@ class GroupSteps:
         if others := names[:-GROUPS_MAX]:
             lines.append(f"(left out: {format_count(len(others), 'group')} that {_were(others)} used less recently)")
         if clients := self._clients_without_group(match, is_aborted=state == "aborted"):
-            lines.append(f"sent to {name_some(clients)}, whose group is unknown, if any")
+            lines.append(f"sent to {name_some(clients)}, without a known group")
         if forgotten := list(ledger.forgotten):
             lines.append(f"the cluster has dropped the history of {name_some(forgotten)}, which may have been sent it")
         elif not (names or clients) and state == "readable":

@@ -54,7 +54,7 @@ def test_buffered_requests_share_a_round():
         assert count_rounds(kafka, client, [produce()] * 40) <= 5
 
 
-def test_history_of_clients_has_the_writes_of_a_round_in_their_order():
+def test_pipelined_produce_requests_keep_their_offsets_in_the_history_and_the_request_log():
     with Cluster() as kafka, connect(kafka) as client:
         writes = async_cluster_and_thread_of(kafka)[0]._brokers.clients.writes.latest
         before = len(writes)

@@ -122,7 +122,7 @@ def test_groups_describe_states_each_cause_once(cluster: Cluster, url: str, run:
 
 
 @pytest.mark.client
-def test_client_that_a_group_has_refused_concerns_that_group(cluster: Cluster, url: str) -> None:
+def test_refused_join_is_among_the_causes_of_that_group(cluster: Cluster, url: str) -> None:
     with closing(consumer_of(cluster, "billing", {"partition.assignment.strategy": "range"})) as member:
         assert len(member.consume(3, PATIENCE_S)) == 3
         settings = {"partition.assignment.strategy": "roundrobin", "client.id": "newcomer", "log_level": 0}

@@ -68,7 +68,7 @@ async def test_reader_whose_group_is_unknown_is_named(s):
         reader.assign([ORDERS])
         reader.seek(ORDERS, 0)
         await reader.getone()
-    assert s.cluster.trace("tea").endswith("sent to client audit, whose group is unknown, if any")
+    assert s.cluster.trace("tea").endswith("sent to client audit, without a known group")
 
 
 @simulated
@@ -79,7 +79,7 @@ async def test_bytes_json_and_control_characters_are_found_and_stay_text(s):
 
 
 @simulated
-async def test_bad_arguments_are_refused(s):
+async def test_trace_refuses_an_empty_text_a_number_and_an_unknown_topic(s):
     with pytest.raises(ValueError, match="empty"):
         s.cluster.trace("")
     with pytest.raises(TypeError, match="str or bytes"):
@@ -146,7 +146,7 @@ async def test_skipped_record_is_missed(s):
 
 
 @simulated
-async def test_deleted_offsets_and_forgotten_writes_are_named(s):
+async def test_trace_names_offsets_that_retention_deleted_and_admits_an_unknown_writer(s):
     await s.cluster.create_topic("clicks", config={"retention.ms": 60_000})
     await s.cluster.produce("clicks", "tea")
     await s.cluster.produce("orders", "tea", partition=0)
