@@ -158,6 +158,7 @@ def test_network_links_can_be_cut_and_healed_in_the_console(page: Any, up: Up, s
     """The dialog wants two sides that are not the same; what is cut is shown until it is healed."""
     opened(page, up)
     page.click("#cut")
+    page.wait_for_selector("#cut-dialog[open]")
     assert page.is_disabled("#cut-dialog [type=submit]")
     page.check('#side-a input[value="1"]')
     page.check('#side-b input[value="2"]')
