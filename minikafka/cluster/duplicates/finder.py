@@ -109,10 +109,22 @@ def _in_order_of_writes(candidates: _Candidates, records: Sequence[Record]) -> I
 def _explain(earlier: StoredWrite | None, own: StoredWrite | None) -> tuple[StoredWrite | None, DuplicateReason, str]:
     if earlier is None:
         return None, "unknown", UNKNOWN_CAUSE
+    if own is not None and _went_elsewhere_before_retry(own, earlier):
+        earlier = earlier._replace(last_attempt=earlier.write, trouble=earlier.first_trouble or earlier.trouble)
     blamed = own if earlier.trouble is None and own is not None and _was_sent_before(own, earlier) else earlier
     if blamed.trouble is None:
         return blamed, "sent-again", SENT_AGAIN_CAUSE
     return blamed, blamed.trouble, describe_cause(blamed.last_attempt, blamed.trouble)
+
+
+def _went_elsewhere_before_retry(copy: StoredWrite, earlier: StoredWrite) -> bool:
+    """Return True if another partition got a copy before an idempotent retry made up for the earlier write.
+
+    kafkajs chooses the partition of a record without a key again in each retry.
+    """
+    return copy.write.partition != earlier.write.partition and (
+        earlier.write.sent_ms <= copy.write.sent_ms < earlier.last_attempt.sent_ms
+    )
 
 
 def _was_sent_before(late: StoredWrite, other: StoredWrite) -> bool:

@@ -23,12 +23,14 @@ class StoredWrite(NamedTuple):
         last_attempt: its last idempotent retry, or else `write`.
         rank: its place in the order of the topic's writes; -1 if that is forgotten.
         trouble: None if it was acknowledged in time.
+        first_trouble: the trouble of `write` alone, before any idempotent retry made up for it.
     """
 
     write: Write
     last_attempt: Write
     rank: int
     trouble: Trouble | None
+    first_trouble: Trouble | None = None
 
 
 class WriteIndex:
@@ -61,7 +63,7 @@ class WriteIndex:
                 continue
             key, trouble = (write.partition.partition, write.end), ledger.trouble_of(write)
             if (first := stored.get(key)) is None:
-                stored[key] = StoredWrite(write, write, max(rank, -1), trouble)
+                stored[key] = StoredWrite(write, write, max(rank, -1), trouble, trouble)
             else:
                 stored[key] = first._replace(last_attempt=write, trouble=trouble or ledger.delay_of(first.write, write))
         return list(stored.values())
