@@ -57,19 +57,20 @@ class _ForeignSetting(ValueError):
 
 
 def check_client_settings(experiment: Experiment, *, is_virtual: bool) -> None:
-    """Raise one `BadValue` for all settings that the clients cannot use."""
+    """Raise one `BadValue` for all settings that the clients cannot use, with a line for each."""
     paths: list[KeyPath] = []
-    messages = []
+    lines: list[str] = []
     for kind in ("producers", "consumers"):
         for index, plan in enumerate(getattr(experiment, kind)):
             if problems := _find_problems(plan, experiment.cluster):
                 paths.append((kind, index, "config", next(iter(problems))))
-                fixes = "; ".join(_describe(plan, problems))
-                fixes += "" if fixes.endswith("?") else "."
-                alternatives = _describe_other_clients(plan, problems, is_virtual)
-                messages.append(" ".join([f"In the config of {plan.name}, {fixes}", *alternatives]))
-    if messages:
-        raise BadValue(paths[0], " ".join(messages).replace("In", "in", 1).removesuffix("."))
+                lines.append(f"{'In' if lines else 'in'} the config of {plan.name}:")
+                lines += [f"  - {_describe(plan, name, error)}" for name, error in problems.items()]
+                lines += [f"  {each}" for each in _describe_other_clients(plan, problems, is_virtual)]
+    if len(lines) == 2:  # a single setting needs no list
+        lines = [f"{lines[0].removesuffix(':')}, {lines[1].removeprefix('  - ')}"]
+    if lines:
+        raise BadValue(paths[0], lines[0], lines[1:])
 
 
 def _find_problems(plan: ClientPlan, cluster: ClusterPlan) -> dict[str, ValueError]:
@@ -98,22 +99,18 @@ def _error_of(plan: ClientPlan, name: str) -> ValueError | None:
     return None
 
 
-def _describe(plan: ClientPlan, problems: dict[str, ValueError]) -> Iterator[str]:
-    """Yield a clause for each fix. The settings that must be removed for the same reason share one."""
-    removals: dict[str, list[str]] = {}
-    for name, error in problems.items():
-        if isinstance(error, _ForeignSetting):
-            removals.setdefault(str(error), []).append(name)
-        elif not isinstance(error, UnknownSetting):
-            yield str(error)
-        elif synonym := _synonym_of(plan, name):
-            is_given = synonym in map(to_dotted_setting_name, plan.config)
-            yield f"remove {name}, which repeats {synonym}" if is_given else f"rename {name} to {synonym}"
-        elif meant := _corrected_spelling(plan, name):
-            yield f"{plan.client} has no setting {name!r}; did you mean {meant}?"
-        else:
-            removals.setdefault(f"{plan.client} has no such setting", []).append(name)
-    yield from (f"remove {format_list(names)}, because {reason}" for reason, names in removals.items())
+def _describe(plan: ClientPlan, name: str, error: ValueError) -> str:
+    """Return the fix for one setting, as a clause."""
+    if isinstance(error, _ForeignSetting):
+        return f"remove {name}, because {error}"
+    if not isinstance(error, UnknownSetting):
+        return str(error)
+    if synonym := _synonym_of(plan, name):
+        is_given = synonym in map(to_dotted_setting_name, plan.config)
+        return f"remove {name}, which repeats {synonym}" if is_given else f"rename {name} to {synonym}"
+    if meant := _corrected_spelling(plan, name):
+        return f"{plan.client} has no setting {name!r}; did you mean {meant}?"
+    return f"remove {name}, because {plan.client} has no such setting"
 
 
 def _synonym_of(plan: ClientPlan, name: str) -> str | None:

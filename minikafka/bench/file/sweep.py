@@ -158,7 +158,10 @@ class _ExperimentToml:
             if not isinstance(origin, str):
                 line = find_key_line(text, origin)
                 origin = str(file) if line is None else f"{file}, line {line}"
-            raise ValueError(f"{origin}: {mistake}") from None
+            error = ValueError(f"{origin}: {mistake}")
+            for detail in mistake.details:
+                error.add_note(detail)
+            raise error from None
 
     def parse_pasted_settings(self) -> None:
         """Turn each client's `config` that is the text of a properties file into a table."""

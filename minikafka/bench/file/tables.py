@@ -37,11 +37,16 @@ _WORDS = {
 
 
 class BadValue(ValueError):
-    """A value of the file is wrong."""
+    """A value of the file is wrong.
 
-    def __init__(self, path: KeyPath, message: str) -> None:
+    Args:
+        details: the lines that follow the message.
+    """
+
+    def __init__(self, path: KeyPath, message: str, details: Iterable[str] = ()) -> None:
         super().__init__(message)
         self.path = path
+        self.details = list(details)
 
 
 @contextmanager

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 from minikafka.cli.terminal.text import write_text
-from minikafka.core.base.words import shorten_message
+from minikafka.core.base.words import escape_control_characters, shorten_message
 from minikafka.system import discard_buffered_stdout, is_closed_pipe, use_utf8_output
 
 INTERRUPTED = 130
@@ -44,7 +44,7 @@ class ClusterUnreachable(CommandFailed):
 
 @contextmanager
 def translate_errors(command: str) -> Iterator[None]:
-    """Turn Kafka and socket errors into `CommandFailed`, `ValueError` into `UsageFailed`."""
+    """Turn Kafka and socket errors into `CommandFailed`, `ValueError` and its notes into `UsageFailed`."""
     from minikafka.core.base.errors import KafkaError
 
     try:
@@ -54,7 +54,8 @@ def translate_errors(command: str) -> Iterator[None]:
     except BrokenPipeError:
         raise
     except ValueError as error:
-        raise UsageFailed(command, str(error)) from error
+        details = [shorten_message(escape_control_characters(note)) for note in getattr(error, "__notes__", ())]
+        raise UsageFailed(command, str(error), details) from error
     except OSError as error:
         raise CommandFailed(command, error.strerror or str(error)) from error
 

@@ -11,6 +11,7 @@ from minikafka.bench.file.sweep import parse_and_expand_sweep
 from minikafka.bench.results import ExperimentRow
 from minikafka.bench.run.stories import describe_overload
 from minikafka.bench.sweep_run import RunOptions, SweepRun
+from minikafka.cli import main
 
 pytest.importorskip("aiokafka")
 pytest.importorskip("kafka")
@@ -43,20 +44,35 @@ def parse(text, changes=None, **options):
 def refusal(text, **options):
     with pytest.raises(ValueError, match=r"^a\.toml, line \d+: ") as caught:
         parse(text, **options)
-    return str(caught.value).partition(": ")[2]
+    return "\n".join([str(caught.value).partition(": ")[2], *getattr(caught.value, "__notes__", ())])
 
 
 def test_one_refusal_names_every_setting_and_the_clients_that_know_it():
     kept = "retries, batch.size and max.in.flight.requests.per.connection"
-    assert refusal(text_of(JAVA)) == (
-        "in the config of producer-1, remove bootstrap.servers, which the experiment sets; "
-        "rename batch.size to max.batch.size; "
-        "remove retries, buffer.memory and max.in.flight.requests.per.connection, because aiokafka has no such setting; "
-        "remove key.serializer, because the experiment's records are plain bytes; "
-        "remove security.protocol and sasl.jaas.config, because the cluster has no TLS or SASL without security in "
-        f'[cluster]. Or keep {kept}, which confluent-kafka knows: set client = "confluent-kafka" and remove buffer.memory. '
-        f'Or keep {kept}, which kafka-python knows: set client = "kafka-python" and remove buffer.memory'
-    )
+    no_logins = "because the cluster has no TLS or SASL without security in [cluster]"
+    assert refusal(text_of(JAVA)).splitlines() == [
+        "in the config of producer-1:",
+        "  - remove bootstrap.servers, which the experiment sets",
+        "  - remove retries, because aiokafka has no such setting",
+        "  - rename batch.size to max.batch.size",
+        "  - remove buffer.memory, because aiokafka has no such setting",
+        "  - remove max.in.flight.requests.per.connection, because aiokafka has no such setting",
+        "  - remove key.serializer, because the experiment's records are plain bytes",
+        f"  - remove security.protocol, {no_logins}",
+        f"  - remove sasl.jaas.config, {no_logins}",
+        f'  Or keep {kept}, which confluent-kafka knows: set client = "confluent-kafka" and remove buffer.memory.',
+        f'  Or keep {kept}, which kafka-python knows: set client = "kafka-python" and remove buffer.memory.',
+    ]
+
+
+def test_command_prints_a_line_for_each_setting_and_escapes_its_name(tmp_path, capsys):
+    path = tmp_path / "a.toml"
+    path.write_text('[topics.a]\n[[producers]]\ntopic = "a"\nconfig = { "x\\ny" = 1, "lingr.ms" = 1 }')
+    assert main(["bench", "run", str(path)]) == 2
+    assert capsys.readouterr().err.splitlines()[1:] == [
+        "  - remove x\\ny, because aiokafka has no such setting",
+        "  - aiokafka has no setting 'lingr.ms'; did you mean linger.ms?",
+    ]
 
 
 @pytest.mark.parametrize(
