@@ -24,7 +24,7 @@ _OF_PRODUCERS, _OF_GROUPS = (
 )
 _FROM_LOGS = "stored lost duplicated reordered skipped pending dirty results_missing results_duplicated"
 """The figures that could be different if the run knew the state of every record."""
-_OF_THE_CLUSTER = ("lost", "skipped")
+_OF_THE_CLUSTER = ("lost", "duplicated", "reordered", "skipped")
 """The figures of a command that only the cluster can know. A `-` might be read as none."""
 _COMPARISONS = {
     "<=": (operator.le, "at most"),
@@ -135,7 +135,7 @@ def _default_columns(experiment: Experiment, known: list[str]) -> dict[str, str]
     if experiment.producers:
         columns["longest pause (s)"] = "longest_pause_s"
     else:
-        del columns["lost"]
+        del columns["lost"], columns["duplicates"], columns["out of order"]
     columns |= {"median (ms)": "latency_ms.p50", "p99 (ms)": "latency_ms.p99"}
     for group in (plan.group for plan in experiment.consumers):
         columns[f"{group}: pause (s)"] = f"groups.{group}.longest_pause_s"
@@ -199,7 +199,7 @@ def _describe_faults_without_effect(row: ExperimentRow) -> str:
 def _measured_metric_paths(experiment: Experiment, *, with_commands: bool = False) -> list[str]:
     """Return the paths of all figures; or of those that it would have without commands."""
     known = [*_OF_ALL, *_OF_FAULTS, *(_OF_PRODUCERS if with_commands else ())]
-    known += ["lost"] if experiment.has_commands else []
+    known += ["lost", "duplicated", "reordered"] if experiment.has_commands else []
     for producer in experiment.producers:
         if with_commands or not producer.command:
             known += [*_OF_PRODUCERS, *(f"producers.{producer.name}.{n}" for n in _OF_PRODUCERS)]

@@ -31,6 +31,7 @@ class Stall(Struct):
         cause: what the run observed during the pause, in sentences.
         producer: the producer that got no acknowledgement; None for a group or a command.
         is_lower_bound: the end of the load, or the repair after it, has cut the pause short.
+        observed: `cause` without the parts that only call it unknown. It is not in the JSON file.
     """
 
     partition: str
@@ -40,6 +41,7 @@ class Stall(Struct):
     cause: str = ""
     producer: str | None = None
     is_lower_bound: bool = False
+    observed: str = ""
 
 
 class AffectedRecords(Struct):
@@ -147,12 +149,12 @@ class Series(Struct):
 
 
 class WriteFigures(Struct, kw_only=True):
-    """The figures of one producer, or of all.
+    """The figures of one producer, or of all. In a row, `lost`, `duplicated` and `reordered` include commands.
 
     Attributes:
         planned: records of the schedule.
         failed: records that were sent, and got an error or no response.
-        lost: acknowledged records that are missing at the end. In a row, it includes those of commands.
+        lost: acknowledged records that are missing at the end.
         unknown: records of which the run cannot tell whether they were stored.
         duplicated: copies of records that the log has already.
         reordered: records that are stored behind a later one of the same producer and partition.
@@ -243,10 +245,11 @@ class Explanation(Struct, frozen=True):
 
     Attributes:
         kind: in the sentence, "delay" explains a time, and "warning" limits what the figures prove.
+            "unexplained" names pauses whose cause is at least partly unknown.
         brief: the text without the numbers of one run, if possible, so that rows can share it.
     """
 
-    kind: Literal["delay", "warning", "note"]
+    kind: Literal["delay", "warning", "note", "unexplained"]
     text: str
     brief: str
     cure: str = ""
@@ -281,7 +284,7 @@ class ExperimentRow(WriteFigures, kw_only=True):
         notes: limits of the measurement, for example that the load generator was too slow.
         unmet: a sentence for each line of `[expect]` that does not hold.
         violations: outcomes that Kafka rules out for the settings.
-        lower_bounds: the paths of the figures that the end of the load, or the repair after it, has cut short.
+        lower_bounds: the paths of the figures that may be too low, for example because the load ended too early.
         repaired_s: when the run repaired the faults that lasted until the end of the load; None if none did.
         sentence_parts: the sentence as a list. This field and the next are not in the JSON file.
         explanations: the texts that have a brief form.
@@ -435,4 +438,6 @@ class ExperimentResults(Struct):
         content: dict[str, Any] = to_builtins(self)
         for row in content["rows"]:
             del row["sentence_parts"], row["explanations"]
+            for stall in row["stalls"]:
+                del stall["observed"]
         return content

@@ -119,16 +119,21 @@ def run_with_account(tables, account):
 
 
 async def _read_numbers(servers, count):
+    return {int(each.value[4:]) for each in await read_records(servers, count) if each.value.startswith(b"own ")}
+
+
+async def read_records(servers, count):
+    """Return the records of all partitions of orders, as a real consumer gets them."""
     from aiokafka import AIOKafkaConsumer, TopicPartition
 
     partitions = [TopicPartition("orders", number) for number in range(count)]
-    values = []
+    records = []
     async with AIOKafkaConsumer(bootstrap_servers=servers, auto_offset_reset="earliest") as consumer:
         consumer.assign(partitions)
         for partition, end in (await consumer.end_offsets(partitions)).items():
             while await consumer.position(partition) < end:
-                values.append((await consumer.getone(partition)).value)
-    return {int(value[4:]) for value in values if value.startswith(b"own ")}
+                records.append(await consumer.getone(partition))
+    return records
 
 
 def count_lost_by_command(row):

@@ -8,6 +8,7 @@ from functools import cache, partial
 from minikafka.bench.comparison import describe_comparisons
 from minikafka.bench.report import curves
 from minikafka.bench.report.labels import row_names, shared_settings_text, varying_titles
+from minikafka.bench.report.short_form import describe_unknown_causes
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
@@ -60,6 +61,7 @@ def render_results_page(results: ExperimentResults) -> str:
         *(html_element("p", "bad", problem) for problem in (results.failure, *results.left_behind) if problem),
         *_render_verdict(rows),
         *_render_results_table(rows),
+        *(html_element("p", "dim", text) for text in describe_unknown_causes(results)),
         *([html_element("p", "dim", f"{RANGES_TEXT} The badges are those of the worst run.")] if has_runs else []),
         *_render_comparisons(results),
         html_element("h2", "", "The worst run of each row, over time" if has_runs else "Over time"),

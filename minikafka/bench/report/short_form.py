@@ -39,6 +39,13 @@ _OUTCOMES = {
     "skipped": "Group {} skipped records",
     "repeated": "Group {} processed records again",
 }
+_SUBJECTS = {
+    "lost": "the lost records",
+    "duplicated": "the duplicates",
+    "reordered": "the records out of order",
+    "skipped": "the records that group {} skipped",
+    "repeated": "the records that group {} repeated",
+}
 _VIOLATIONS = {"lost-write": "an acknowledged record was lost"}
 
 
@@ -95,8 +102,22 @@ def build_short_form(results: ExperimentResults) -> ShortForm:
         *_reassure(results),
         *_merge(settings, runs, lambda run: _harms(run, has_shares=not has_runs)),
         *_merge(settings, [[worst_run(own)] for own in runs], _delays),
+        *map(Statement, describe_unknown_causes(results)),
     ]
     return ShortForm(_merge(settings, runs, _failures), causes, _merge(settings, runs, _notes))
+
+
+def describe_unknown_causes(results: ExperimentResults) -> Iterator[str]:
+    """Yield the one sentence of an experiment about all the causes that its runs could not name, if there are any."""
+    subjects = [
+        _SUBJECTS[cause.of].format(cause.group)
+        for run in results.rows
+        for cause in run.causes
+        if not cause.reason and cause.kind != "ruled out"
+    ]
+    subjects += [each.text for run in results.rows for each in run.explanations if each.kind == "unexplained"]
+    if subjects:
+        yield f"Some causes are unknown: the observed events do not fully explain {format_list(dict.fromkeys(subjects))}."
 
 
 def _reassure(results: ExperimentResults) -> Iterator[Statement]:
@@ -119,13 +140,14 @@ def _harms(run: ExperimentRow, *, has_shares: bool) -> Iterator[Statement]:
     for outcome, reasons in outcomes.items():
         for reason, records in reasons.items():
             share = f" ({records:,} of the {reasons.total():,})" if has_shares and len(reasons) > 1 else ""
-            yield reason._replace(text=f"{outcome}{share}{reason.text}")
+            if reason != Statement("."):  # the table has the count, and `describe_unknown_causes` the rest
+                yield reason._replace(text=f"{outcome}{share}{reason.text}")
 
 
 def _reason(cause: OutcomeCause) -> str:
     if cause.reason:
         return f", because {cause.reason}."
-    return ", although no event permits that." if cause.kind == "ruled out" else ", and the cause is unknown."
+    return ", although no event permits that." if cause.kind == "ruled out" else "."
 
 
 def _delays(run: ExperimentRow) -> Iterator[Statement]:

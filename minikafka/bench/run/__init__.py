@@ -10,7 +10,8 @@ The modules from "records" on do no I/O.
                             undo_log.py
     its faults              fault_runner.py, broker_choice.py, phases.py, reactions.py
     watching the cluster    cluster_watch.py, coordinator_watch.py, broker_polls.py, log_reading.py,
-                            member_watch.py, command_losses.py, command_misses.py
+                            member_watch.py, command_losses.py, command_duplicates.py,
+                            command_misses.py
     records                 ledger.py, record_states.py, time_series.py
     states over time        partition_states.py, partition_owners.py, fault_history.py,
                             connectivity.py, client_delays.py

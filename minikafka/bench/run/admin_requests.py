@@ -23,6 +23,8 @@ from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import ElectLeader, Fault, LeaderFault, MoveCoordinator, MoveLeader, Reassign, listed
 
+INITIAL_VALUE = b"v" * 100
+"""The value of the records that a topic has at the start."""
 _BATCH = 1_000
 
 
@@ -87,7 +89,7 @@ async def produce_initial_records(monitor: ClusterMonitor, name: str, plan: Topi
         client = RemoteClient(remote, LoopClock(monitor.now_s, lambda: wall_ns() // 1_000_000))
         for number in range(plan.partitions):
             while count := min(left[number], _BATCH):
-                await client.produce(name, number, [b"v" * 100] * count)
+                await client.produce(name, number, [INITIAL_VALUE] * count)
                 left[number] -= count
         return True
 

@@ -310,8 +310,9 @@ class Observations:
             )
             unknown = OutcomeCause(outcome, "unknown", evidence="The producer was idempotent.")
             return self._explain_new_epoch(producer) if is_explained else unknown
-        settings: dict[str, Any] = {"enable.idempotence": "true", "acks": "all"}
-        cure = "Set enable.idempotence=true, which needs acks=all."
+        lacks_acks = acks_of(plan) != -1
+        settings: dict[str, Any] = {"enable.idempotence": "true"} | ({"acks": "all"} if lacks_acks else {})
+        cure = f"Set enable.idempotence=true{', which needs acks=all' if lacks_acks else ''}."
         if outcome == "duplicated" and producer in self._ledger.expired_s:  # idempotence alone would not help
             advice, timeout = self._suggest_delivery_timeout(producer)
             cure, settings = f"{cure} {advice}", settings | timeout

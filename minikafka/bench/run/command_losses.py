@@ -26,15 +26,24 @@ _KINDS = {"stale_leader": "unclean"}
 """The kinds of causes for which an experiment has another name than the cluster."""
 
 
-class LostByCommands(NamedTuple):
-    """The losses that are certain.
+class CommandCount(NamedTuple):
+    """The records of commands that certainly had one outcome, such as a loss.
 
     Attributes:
         doubt: why there may be more, as a clause that can follow "because"; empty if the count is complete.
+        cure: the sentences that say how to remove the doubt.
+        is_lower_bound: with a doubt, the figure is a lower bound instead of unknown.
     """
 
     causes: list[OutcomeCause]
     doubt: str = ""
+    cure: str = ""
+    is_lower_bound: bool = False
+
+    @property
+    def records(self) -> int:
+        """The number of records."""
+        return sum(cause.records for cause in self.causes)
 
 
 class CommandLosses:
@@ -65,17 +74,12 @@ class CommandLosses:
                 request = RecordedRequest(exchange, lambda _: None).request
                 self._has_seen_acks_0 |= request is not None and request.acks == 0
 
-    def count(self) -> LostByCommands | None:
-        """Return the losses after the logs have been read; None if the file has no command."""
-        experiment = self._experiment
-        if not experiment.has_commands:
-            return None
-        has_producer = any(plan.command for plan in experiment.producers)
-        has_written = any(map(self._has_records_of_commands, self._ledger.stored))
+    def count(self) -> dict[str, CommandCount]:
+        """Return `lost` after the logs have been read; nothing if the file has no command."""
+        if not self._experiment.has_commands:
+            return {}
         if self._brokers is None:
-            key = "processes" if experiment.cluster.processes else "bootstrap_servers"
-            doubt = f"a cluster with {key} does not list the lost records of a command"
-            return LostByCommands([], doubt if has_producer or has_written else "")
+            return {"lost": CommandCount([], self.describe_blindness("the lost records"))}
         report = self._brokers.losses.report()
         causes = []
         doubts = ["a command wrote with acks=0, which no broker acknowledges"] if self._has_seen_acks_0 else []
@@ -86,9 +90,22 @@ class CommandLosses:
                 doubts.append(f"{loss.partition} lost too many records to tell who had written them")
             if records := sum(filter(None, counts)):
                 causes.append(_cause_of(loss, records))
-        if has_producer and not (has_written or causes):
-            doubts.append("the file's topics got no record from a command")
-        return LostByCommands(causes, doubts[0] if doubts else "")
+        if not causes:
+            doubts.append(self.describe_blindness("the lost records"))
+        return {"lost": CommandCount(causes, doubts[0] if doubts else "")}
+
+    def written_topics(self) -> list[str]:
+        """Return the file's topics that have records of commands."""
+        return list({each.topic: None for each in self._ledger.stored if self._has_records_of_commands(each)})
+
+    def describe_blindness(self, subject: str) -> str:
+        """Return why the run has seen nothing of what commands write; empty if it has, or if they only read."""
+        has_producer = any(plan.command for plan in self._experiment.producers)
+        has_written = bool(self.written_topics())
+        if self._brokers is None and (has_producer or has_written):
+            key = "processes" if self._experiment.cluster.processes else "bootstrap_servers"
+            return f"a cluster with {key} does not list {subject} of a command"
+        return "the file's topics got no record from a command" if has_producer and not has_written else ""
 
     def _has_records_of_commands(self, partition: TopicPartition) -> bool:
         log = self._ledger.stored[partition]

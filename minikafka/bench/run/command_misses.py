@@ -13,6 +13,7 @@ from minikafka.cluster.waits.group_misses import find_misses
 
 _KINDS = dict.fromkeys(("new-partition", "expired", "out-of-range"), "latest")
 """The reasons that an experiment does not tell apart, because they have the same cure."""
+_FROM_BEGINNING = "Set auto.offset.reset=earliest (fromBeginning: true in kafkajs)."
 
 
 def add_misses_of_commands(row: ExperimentRow, experiment: Experiment, brokers: Brokers) -> None:
@@ -30,6 +31,7 @@ def add_misses_of_commands(row: ExperimentRow, experiment: Experiment, brokers: 
         for missed in unsent:
             kind = _KINDS.get(missed.reason, missed.reason)
             _, cure = SKIPS.get(kind, ("", ""))
+            cure = _FROM_BEGINNING if kind == "latest" else cure
             row.causes.append(
                 OutcomeCause("skipped", kind, missed.cause, "", cure, group=name, records=_count([missed]))
             )

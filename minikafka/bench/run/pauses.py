@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from itertools import pairwise
+from typing import NamedTuple
 
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
@@ -53,6 +54,20 @@ _HEARTBEAT_MS = 3_000
 """The libraries' defaults for the time between two fetches and between two heartbeats."""
 
 
+class PauseCause(NamedTuple):
+    """The states in which a partition spent a pause.
+
+    Attributes:
+        text: a sentence for each state, in the order of time.
+        observed: the same without the admissions that a cause is unknown, which the results make only once.
+        explanations: the longest known state in brief, and the admission if one is due.
+    """
+
+    text: str
+    observed: str
+    explanations: list[Explanation]
+
+
 class PauseCauses:
     """The states of one run that can make a partition pause."""
 
@@ -70,8 +85,8 @@ class PauseCauses:
         self.coordinators = coordinators
         self.availability = availability
 
-    def explain_stall(self, stall: Stall, write_stalls: Sequence[Stall]) -> Explanation:
-        """Return the states in which a partition spent a pause, in the order of time; in brief, the longest one.
+    def explain_stall(self, stall: Stall, write_stalls: Sequence[Stall]) -> PauseCause:
+        """Return the states in which a partition spent a pause.
 
         Args:
             write_stalls: the pauses of writes.
@@ -79,24 +94,16 @@ class PauseCauses:
         pause = _Pause(self, stall)
         candidates = pause.obstacles_to_writes() if stall.group is None else pause.obstacles_to_reads(write_stalls)
         obstacles = sorted(during(stall.from_s, stall.to_s, candidates), key=lambda obstacle: obstacle.rank)
-        phases: dict[str, float] = defaultdict(float)
+        phases: dict[_Phase, float] = defaultdict(float)
         times = self._state_change_times(stall, obstacles)
         texts: list[str | None] = [None] * (len(times) - 1)
         for obstacle in obstacles:
             for index in range(bisect_left(times, obstacle.from_s), bisect_left(times, obstacle.to_s)):
                 texts[index] = texts[index] or obstacle.describe(times[index])
         for text, (from_s, to_s) in zip(texts, pairwise(times), strict=True):
-            phases[text or self._admit_unknown(from_s)] += to_s - from_s
+            phases[_Phase(text) if text else _Phase(faults=self._faults_in_effect(from_s))] += to_s - from_s
         least_s = min(_PHASE_SHARE_MIN * (stall.to_s - stall.from_s), _PHASE_MIN_S)
-        named = {text: length_s for text, length_s in phases.items() if length_s >= least_s}
-        paused = "Writes paused" if stall.group is None else f"Group {stall.group} paused"
-        if named.keys() <= {_UNEXPLAINED}:
-            return Explanation("delay", "Its cause is unknown.", f"{paused}, and {_UNEXPLAINED}.")
-        longest = max(named, key=named.__getitem__)
-        extent = "mainly" if named[longest] > (stall.to_s - stall.from_s) / 2 else "partly"
-        reason = f"{extent} while {longest}" if longest in texts else f"{extent} for an unknown reason"
-        states = " ".join(f"For {length_s:.1f} s, {text}." for text, length_s in named.items())
-        return Explanation("delay", states, f"{paused}, {reason}.")
+        return _describe_phases(stall, {phase: length_s for phase, length_s in phases.items() if length_s >= least_s})
 
     def _state_change_times(self, stall: Stall, obstacles: Sequence[Obstacle]) -> list[float]:
         """Return the times within a pause at which any state changed."""
@@ -106,9 +113,37 @@ class PauseCauses:
         within = (time for time in times if stall.from_s < time < stall.to_s)
         return sorted({stall.from_s, stall.to_s, *within})
 
-    def _admit_unknown(self, at_s: float) -> str:
-        faults = "; ".join(fault.text for fault in self.availability.history.active_at(at_s) if fault.span.lasts)
-        return f"{_UNEXPLAINED} (faults in effect: {faults})" if faults else _UNEXPLAINED
+    def _faults_in_effect(self, at_s: float) -> str:
+        return "; ".join(fault.text for fault in self.availability.history.active_at(at_s) if fault.span.lasts)
+
+
+class _Phase(NamedTuple):
+    """A part of a pause: its state, or else the faults that were in effect, if any."""
+
+    state: str = ""
+    faults: str = ""
+
+    def __str__(self) -> str:
+        return self.state or (f"{_UNEXPLAINED} (faults in effect: {self.faults})" if self.faults else _UNEXPLAINED)
+
+
+def _describe_phases(stall: Stall, phases: Mapping[_Phase, float]) -> PauseCause:
+    observed = " ".join(
+        f"For {length_s:.1f} s, {phase.state or f'the run saw only the faults in effect ({phase.faults})'}."
+        for phase, length_s in phases.items()
+        if any(phase)
+    )
+    explanations = []
+    if known := {phase.state: length_s for phase, length_s in phases.items() if phase.state}:
+        longest = max(known, key=known.__getitem__)
+        paused = "Writes paused" if stall.group is None else f"Group {stall.group} paused"
+        extent = "mainly" if known[longest] > (stall.to_s - stall.from_s) / 2 else "partly"
+        explanations.append(Explanation("delay", observed, f"{paused}, {extent} while {longest}."))
+    if not known or len(known) < len(phases):
+        subject = "the pauses of writes" if stall.group is None else f"the pauses of group {stall.group}"
+        explanations.append(Explanation("unexplained", subject, subject))
+    text = " ".join(f"For {length_s:.1f} s, {phase}." for phase, length_s in phases.items())
+    return PauseCause(text if observed else "Its cause is unknown.", observed, explanations)
 
 
 class _Pause:

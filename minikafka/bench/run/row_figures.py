@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import statistics
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from msgspec import structs
 
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import AffectedRecords, ExperimentRow, FaultSpan, GroupFigures, RoleChange, WriteFigures
-from minikafka.bench.run.command_losses import LostByCommands
+from minikafka.bench.run.command_losses import CommandCount
 from minikafka.bench.run.ledger import Ledger, StreamKey
 from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.rates import Rates
@@ -21,7 +21,7 @@ from minikafka.core.base.number_ranges import NumberRanges
 
 _HARMS_MAX = 200
 """The limit for each kind. Harms are merged if a drawing could not tell them apart."""
-_WITHOUT_COMMANDS = ("planned", "sent", "acknowledged", "failed", "duplicated", "reordered")
+_WITHOUT_COMMANDS = ("planned", "sent", "acknowledged", "failed")
 """The totals that leave out the records of commands."""
 
 
@@ -67,11 +67,13 @@ def build_result_row(
     return row
 
 
-def add_losses_of_commands(row: ExperimentRow, experiment: Experiment, by_commands: LostByCommands | None) -> None:
-    """Let `lost` cover all programs, and mark the totals that cannot do so as lower bounds."""
-    if by_commands is not None:
-        row.causes += by_commands.causes
-        row.lost = None if by_commands.doubt else (row.lost or 0) + sum(cause.records for cause in by_commands.causes)
+def add_counts_of_commands(row: ExperimentRow, experiment: Experiment, by_commands: Mapping[str, CommandCount]) -> None:
+    """Let some figures cover all programs, and mark the totals that cannot do so as lower bounds."""
+    for figure, count in by_commands.items():
+        row.causes += count.causes
+        is_unknown = count.doubt and not count.is_lower_bound
+        setattr(row, figure, None if is_unknown else (getattr(row, figure) or 0) + count.records)
+        row.lower_bounds += [figure] * count.is_lower_bound
     if row.producers and any(plan.command for plan in experiment.producers):
         row.lower_bounds += _WITHOUT_COMMANDS
 

@@ -22,6 +22,7 @@ from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.client_limits import ClientLimits
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_local_cluster
+from minikafka.bench.run.command_duplicates import CommandDuplicates
 from minikafka.bench.run.command_losses import CommandLosses
 from minikafka.bench.run.command_misses import add_misses_of_commands
 from minikafka.bench.run.coordinator_watch import CoordinatorWatch
@@ -33,12 +34,12 @@ from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.member_watch import MemberWatch
-from minikafka.bench.run.pauses import PauseCauses
+from minikafka.bench.run.pauses import PauseCause, PauseCauses
 from minikafka.bench.run.phases import Phases
 from minikafka.bench.run.reactions import Reactions
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.risks import describe_risks
-from minikafka.bench.run.row_figures import add_losses_of_commands, build_result_row
+from minikafka.bench.run.row_figures import add_counts_of_commands, build_result_row
 from minikafka.bench.run.slow_links import describe_slow_links
 from minikafka.bench.run.stories import (
     add_explanations,
@@ -243,20 +244,28 @@ class _ExperimentRun:
         clients = list(self._load.clients.values())
         pauses = PauseCauses(experiment, ledger, clients, self._coordinators.partitions, availability)
         writes = [stall for stall in row.stalls if stall.group is None]
-        longest: dict[str | None, Explanation] = {}
+        longest: dict[str | None, PauseCause] = {}
         for stall in sorted(row.stalls, key=lambda stall: stall.from_s - stall.to_s):
-            explanation = pauses.explain_stall(stall, writes)
-            stall.cause = explanation.text
-            longest.setdefault(stall.group, explanation)
-        row.keep_explanations(longest[group] for group in (None, *row.groups) if group in longest)
-        by_commands = self._command_losses.count()
-        add_losses_of_commands(row, experiment, by_commands)
+            cause = pauses.explain_stall(stall, writes)
+            stall.cause, stall.observed = cause.text, cause.observed
+            longest.setdefault(stall.group, cause)
+        for group in (group for group in (None, *row.groups) if group in longest):
+            row.keep_explanations(longest[group].explanations)
+        losses = self._command_losses
+        copies = CommandDuplicates(
+            experiment, self._cluster.brokers, losses, self._faults.history, self._built_in_ids()
+        )
+        by_commands = losses.count() | copies.count()
+        add_counts_of_commands(row, experiment, by_commands)
         if self._cluster.brokers is not None:
             add_misses_of_commands(row, experiment, self._cluster.brokers)
         add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions, by_commands)
         slow_links = describe_slow_links(experiment, row, ledger, availability)
         limits = ClientLimits(experiment, row, ledger, availability).describe(clients)
         row.extend_sentence([*slow_links, *limits])
+
+    def _built_in_ids(self) -> list[str]:
+        return [name for name, client in self._load.clients.items() if not client.plan.command]
 
     async def _set_up_topics_and_clients(self) -> None:
         experiment = self._experiment
@@ -368,7 +377,7 @@ class _ExperimentRun:
         while True:
             await self._load.supervise_clients()
             self._faults.follow_faults_of_requests()
-            self._command_losses.follow_requests([n for n, c in self._load.clients.items() if not c.plan.command])
+            self._command_losses.follow_requests(self._built_in_ids())
             now_s = self._monitor.now_s()
             spans = self._faults.spans
             self._ledger.sample_lags(now_s)

@@ -18,7 +18,7 @@ from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
 from minikafka.bench.results import ExperimentRow, Explanation, OutcomeCause, RoleChange, RowStory, WriteFigures
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations
-from minikafka.bench.run.command_losses import LostByCommands
+from minikafka.bench.run.command_losses import CommandCount
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.fidelity import rules_of
@@ -39,6 +39,7 @@ _KAFKA_TIMEOUTS_MS = {
     "controller.quorum.fetch.timeout.ms": 2_000,
 }
 """The defaults that decide how long a failover takes."""
+_COUNTED = {"lost": "lost records", "duplicated": "duplicates", "reordered": "records out of order"}
 _NEVER = 2**63 - 1
 _STEPS_MAX = 12
 _AROUND_S = 1.0
@@ -60,7 +61,7 @@ def add_explanations(
     states: RecordStates,
     observations: Observations,
     coordinators: Mapping[CoordinatorKey, TopicPartition],
-    by_commands: LostByCommands | None = None,
+    by_commands: Mapping[str, CommandCount],
 ) -> None:
     """Fill in the causes, the sentence, the story and the violations of a row."""
     losses = _first_loss_per_cause(ledger, states, observations)
@@ -83,8 +84,8 @@ def add_explanations(
         else _history_of_duplicate_record(row, experiment, ledger)
         or _history_of_skipped_or_repeated_record(row, experiment, ledger, states)
     )
-    has_writes = experiment.producers or (by_commands is not None and any(by_commands))
-    parts = list(_describe_writes(row, ledger, by_commands or LostByCommands([]))) if has_writes else []
+    has_writes = experiment.producers or any(count.causes or count.doubt for count in by_commands.values())
+    parts = list(_describe_writes(row, ledger, by_commands)) if has_writes else []
     parts += [*_describe_backlogs(experiment, ledger), *_describe_partitioning(experiment, ledger)]
     for name in row.groups:
         parts += [*_describe_reads(row, name), *_describe_group_delays(row, name, experiment, ledger)]
@@ -144,7 +145,10 @@ def _losses_of_stream(
 
 
 def _describe_causes(row: ExperimentRow, outcome: str, group: str | None = None) -> str:
-    """Return the end of a sentence about an outcome: its causes, their evidence and their cures."""
+    """Return the end of a sentence about an outcome: its causes, their evidence and their cures.
+
+    It leaves out that a cause is unknown, because the results say so once for all rows.
+    """
     causes = [cause for cause in row.causes if (cause.of, cause.group) == (outcome, group)]
     counts = Counter[str]()
     for cause in causes:
@@ -158,9 +162,6 @@ def _describe_causes(row: ExperimentRow, outcome: str, group: str | None = None)
     for cause in sorted(causes, key=lambda cause: not cause.reason):
         if cause.kind == "ruled out":
             parts.append("Kafka rules this loss out for these settings.")
-        elif not cause.reason:
-            others = f"of the other {counts['']:,} " if known else ""
-            parts.append(f"The cause {others}is unknown.")
         parts.append(cause.evidence)
     cures = [cause.cure for cause in causes]
     longest = (cure for cure in cures if not any(other.startswith(f"{cure[:-1]};") for other in cures))
@@ -178,7 +179,9 @@ def _describe_longest_pause(row: ExperimentRow, stalls: StallList, group: str | 
     count = sum(length_s >= stalls.longest_s / 2 for length_s in stalls.by_partition.values())
     extent = f" {count} of {partitions} partitions paused for at least half as long."
     at_least = _at_least(row, "longest_pause_s" if group is None else f"groups.{group}.longest_pause_s")
-    return f"paused for {at_least}{stalls.longest_s:.1f} s.{extent if partitions > 1 else ''} {longest.cause}"
+    return (
+        f"paused for {at_least}{stalls.longest_s:.1f} s.{extent if partitions > 1 else ''} {longest.observed}".rstrip()
+    )
 
 
 def _describe_latency(figures: WriteFigures, at_least: str) -> str:
@@ -199,7 +202,7 @@ def _warning(text: str, brief: str | None = None, cure: str = "") -> Explanation
     return Explanation("warning", text, brief or text, cure)
 
 
-def _describe_outcomes(row: ExperimentRow, by_commands: LostByCommands) -> Iterator[str | Explanation]:
+def _describe_outcomes(row: ExperimentRow, by_commands: CommandCount) -> Iterator[str | Explanation]:
     if row.failed:
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
@@ -216,21 +219,34 @@ def _describe_outcomes(row: ExperimentRow, by_commands: LostByCommands) -> Itera
         yield _warning(text, "The unknown records may have been lost.")
 
 
-def _describe_losses(row: ExperimentRow, by_commands: LostByCommands) -> Iterator[str | Explanation]:
+def _describe_losses(row: ExperimentRow, by_commands: CommandCount) -> Iterator[str | Explanation]:
     own = sum(figures.lost or 0 for figures in row.producers.values())
-    of_commands = sum(cause.records for cause in by_commands.causes)
+    of_commands = by_commands.records
     shares = [f"{own:,} of {format_count(row.acknowledged or 0, 'acknowledged record')}"] if own else []
     shares += [f"{format_count(of_commands, 'acknowledged record')} of a command"] if of_commands else []
     if shares:
         yield f"{' and '.join(shares)} {'was' if own + of_commands == 1 else 'were'} lost{_describe_causes(row, 'lost')}"
     elif not (row.unknown or by_commands.doubt):
         yield _warning("No record was acknowledged.") if row.acknowledged == 0 else "No acknowledged record was lost."
-    if by_commands.doubt:
-        yield _warning(f"The number of lost records is unknown, because {by_commands.doubt}.")
 
 
-def _describe_writes(row: ExperimentRow, ledger: Ledger, by_commands: LostByCommands) -> Iterator[str | Explanation]:
-    yield from _describe_outcomes(row, by_commands)
+def _describe_doubts(by_commands: Mapping[str, CommandCount]) -> Iterator[Explanation]:
+    """Yield each reason for which the records of commands could not be counted, with the figures that it affects."""
+    subjects: dict[tuple[str, str, bool], list[str]] = {}
+    for figure, count in by_commands.items():
+        if count.doubt:
+            subjects.setdefault((count.doubt, count.cure, count.is_lower_bound), []).append(_COUNTED[figure])
+    for (doubt, cure, is_lower_bound), names in subjects.items():
+        subject = f"numbers of {format_list(names)} are" if len(names) > 1 else f"number of {names[0]} is"
+        text = f"The {subject} {'a lower bound' if is_lower_bound else 'unknown'}, because {doubt}."
+        yield _warning(f"{text} {cure}".rstrip(), text, cure)
+
+
+def _describe_writes(
+    row: ExperimentRow, ledger: Ledger, by_commands: Mapping[str, CommandCount]
+) -> Iterator[str | Explanation]:
+    yield from _describe_outcomes(row, by_commands.get("lost", CommandCount([])))
+    yield from _describe_doubts(by_commands)
     if row.unanswered_faults and not row.lost:
         faults = "; ".join(row.unanswered_faults)
         yield _warning(
@@ -249,10 +265,12 @@ def _describe_writes(row: ExperimentRow, ledger: Ledger, by_commands: LostByComm
         latency = _describe_latency(own, _at_least(row, f"producers.{name}.latency_ms.p50"))
         median = latency and f"; its median write took {latency}"
         yield f"{name} got {format_count(own.acknowledged or 0, 'acknowledgement')}{median}."
-    if row.duplicated:
-        yield f"The log has {format_count(row.duplicated, 'duplicate')}{_describe_causes(row, 'duplicated')}"
-    if row.reordered:
-        yield f"{_format_count_with_was_or_were(row.reordered)} stored out of order{_describe_causes(row, 'reordered')}"
+    # A figure that is unknown as a whole can still have a part that is certain.
+    if duplicated := sum(cause.records for cause in row.causes if cause.of == "duplicated"):
+        at_least = "at least " if row.duplicated is None else ""
+        yield f"The log has {at_least}{format_count(duplicated, 'duplicate')}{_describe_causes(row, 'duplicated')}"
+    if reordered := sum(cause.records for cause in row.causes if cause.of == "reordered"):
+        yield f"{_format_count_with_was_or_were(reordered)} stored out of order{_describe_causes(row, 'reordered')}"
 
 
 def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[Explanation]:
@@ -473,8 +491,8 @@ def describe_measurement_limits(
     """Yield what the run could not see, and the producers that could not keep their schedule."""
     if row.producers and any(plan.command for plan in experiment.producers):
         yield (
-            f"Among the figures of writes, only lost includes the records of a command. For those of a built-in "
-            f"producer, use a figure such as producers.{next(iter(row.producers))}.duplicated."
+            "Among the figures of writes, only lost, duplicated and reordered include the records of a command. For "
+            f"a built-in producer alone, use a figure such as producers.{next(iter(row.producers))}.acknowledged."
         )
     for doubt in dict.fromkeys(log.doubt for log in ledger.stored.values() if log.doubt):
         yield f"The logs may not be final, so a missing record counts as unknown: {doubt}."

@@ -7,7 +7,13 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly, summarize_figure
 from minikafka.bench.report.labels import format_settings_as_prefix, varying_titles
-from minikafka.bench.report.short_form import Statement, build_short_form, further_columns, is_harm
+from minikafka.bench.report.short_form import (
+    Statement,
+    build_short_form,
+    describe_unknown_causes,
+    further_columns,
+    is_harm,
+)
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FigureRange
 from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table, show_text
@@ -61,6 +67,7 @@ def _lines_for_pipe(results: ExperimentResults) -> Iterator[str]:
         yield label + row.sentence
         yield from (f"  {text}" for text in _own_remarks(row, common))
     yield from common
+    yield from describe_unknown_causes(results)
     if results.comparisons:
         yield from ("", *describe_comparisons(results.comparisons), results.comparison_method)
 
@@ -80,6 +87,7 @@ def _show_explanations(results: ExperimentResults) -> None:
     if len(rows) < len(results.rows):
         common.append(RANGES_TEXT)
     _show_list("In all rows:" if len(rows) > 1 else "", common)
+    _show_paragraph(describe_unknown_causes(results))
     if results.comparisons:
         _show_list("Comparisons:", [*describe_comparisons(results.comparisons), results.comparison_method])
 

@@ -52,11 +52,11 @@ def test_loss_of_a_command_fails_the_expectation_beside_a_safe_built_in_producer
         beside=[safe],
         cluster={"controllers": 1, "config": {"broker.session.timeout.ms": 6000}},
         faults=[{"after": 2, "do": "isolate", "broker": "leader of orders-0"}],
-        expect={"lost": 0, "duplicated": 1000, "producers.safe.lost": 0},
+        expect={"lost": 0, "acknowledged": 1000, "producers.safe.lost": 0},
     )
     assert row["unmet"] == [
         f"lost is {row['lost']}; the file expects at most 0.",
-        f"duplicated is at least {row['duplicated']}; the file expects at most 1000.",
+        f"acknowledged is at least {row['acknowledged']}; the file expects at most 1000.",
     ]
     assert "acknowledged records of a command were lost, because the leader changed" in row["sentence"]
     assert row["causes"][0]["settings"] == {"acks": "all"}
@@ -74,7 +74,8 @@ def test_loss_that_cannot_be_known_is_shown_as_unknown_and_meets_no_bound(tmp_pa
     row = run(tmp_path, **{"seconds": 1} | tables)
     assert (row["lost"], row["figures"]["lost"]) == (None, "unknown")
     assert row["unmet"] == ["lost is unknown; the file expects at most 0."]
-    assert f"The number of lost records is unknown, because {reason}" in row["sentence"]
+    assert f"unknown, because {reason}" in row["sentence"]
+    assert "of lost records" in row["sentence"]
 
 
 READER = """
@@ -106,7 +107,8 @@ def test_skipped_records_of_a_command_agree_with_its_own_account(tmp_path, reset
     )
     group = row["groups"]["billing"]
     assert (group["skipped"], group["unknown"]) == (row["stored"] - len(account.read_text().split()), 0)
-    assert [cause["cure"] for cause in row["causes"]] == ["Set auto.offset.reset=earliest."] * (reset == "latest")
+    cure = "Set auto.offset.reset=earliest (fromBeginning: true in kafkajs)."
+    assert [cause["cure"] for cause in row["causes"]] == [cure] * (reset == "latest")
 
 
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])

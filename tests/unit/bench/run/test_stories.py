@@ -50,5 +50,5 @@ def test_experiment_summary_mentions_a_pause_only_if_it_reaches_the_stall_thresh
     states = RecordStates(experiment, ledger, 1.0)
     row = build_result_row(experiment, ledger, states, 1.0, roles, [], LowerBounds(experiment, ledger, 1.0, []))
     observations = Observations(experiment, ledger, roles, FaultHistory(), {}, has_elr=True, internal_roles={})
-    add_explanations(row, experiment, ledger, states, observations, {})
+    add_explanations(row, experiment, ledger, states, observations, {}, {})
     assert ("paused for" in row.sentence) == bool(row.stalls) == (pause_s >= STALL_S)

@@ -132,3 +132,18 @@ def test_labels_select_exactly_their_rows():
 
 def test_json_results_omit_the_fields_that_only_a_terminal_uses():
     assert not {"explanations", "sentence_parts"} & set(Drawing(0).results.as_dict()["rows"][0])
+
+
+@pytest.mark.parametrize(("is_terminal", "explains"), [(False, False), (True, False), (True, True)])
+def test_unknown_causes_of_all_rows_are_admitted_once(monkeypatch, capsys, is_terminal, explains):
+    monkeypatch.setattr("minikafka.cli.experiments.bench_output.is_stdout_terminal", lambda: is_terminal)
+    results = ExperimentResults("What does it cost?", "cost", [])
+    for index, acks in enumerate(("1", "all")):
+        causes = [OutcomeCause("duplicated", "unknown", records=2)]
+        pause = Explanation("unexplained", "the pauses of writes", "the pauses of writes")
+        results.rows.append(ExperimentRow(setting={"acks": acks}, duplicated=2, causes=causes, explanations=[pause]))
+        results.summaries.append(summarize_row(results.rows, [index], {"duplicates": "duplicated"}))
+    print_results(results, explains=explains)
+    text = " ".join(capsys.readouterr().out.split())
+    assert text.count("unknown") == 1
+    assert "do not fully explain the duplicates and the pauses of writes." in text
