@@ -9,4 +9,5 @@ concerns, and call the function in `explanation.py`.
     causes and clients     explanation.py, likely_causes.py, missed_report.py, client_report.py, group_starts.py,
                            connection_activity.py
     repeats and order      duplicate_report.py, repeated_delivery.py, key_report.py
+    words of cures         departure_words.py, client_spelling.py
 """

@@ -15,6 +15,7 @@ from minikafka.cluster.duplicates.finder import pair_duplicates
 from minikafka.cluster.duplicates.log_sample import RECORDS_MAX, LogSample
 from minikafka.cluster.duplicates.write_index import StoredWrite, WriteIndex
 from minikafka.cluster.polling import Unknown
+from minikafka.cluster.reports.client_spelling import add_spelling
 from minikafka.cluster.reports.summary import Cause, name_ranges, truncate_lines
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.ids import TopicPartition
@@ -81,7 +82,8 @@ def _describe_alike(topic: str, duplicates: Sequence[Duplicate], *, is_complete:
         (TopicPartition(topic, each.partition), range(each.offset, each.offset + 1)) for each in records
     )
     clients = name_some([format_client(each) for each in dict.fromkeys(each.client_id for each in duplicates)])
-    return Cause(f"{clients} wrote {'' if is_complete else 'at least '}{count} to {places}: {duplicates[0].cause}")
+    cause = add_spelling(duplicates[0].cause, duplicates[0].client_id)
+    return Cause(f"{clients} wrote {'' if is_complete else 'at least '}{count} to {places}: {cause}")
 
 
 def describe_overtakings(brokers: Brokers) -> list[str]:

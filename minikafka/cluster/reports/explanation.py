@@ -46,7 +46,7 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
     image = brokers.view.commits.newest_image()
     if image is None:
         return []
-    lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses))
+    lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses, brokers.clients.writes.latest))
     missed = lines_or_error("missed records", lambda: describe_missed_records(brokers, _group_names(brokers)))
     found = [*missed, *_describe_repeats_and_order(brokers)]
     lines += [line for line in found if isinstance(line, Cause)]

@@ -18,6 +18,7 @@ from minikafka.broker.clients.record_sets import ReadBudget, RecordSet, offsets_
 from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.log_sample import LogSample
+from minikafka.cluster.reports.client_spelling import add_spelling
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
 from minikafka.cluster.reports.departure_words import DEPARTURES, explain_rewind
 from minikafka.cluster.reports.summary import Cause, name_ranges, truncate_lines
@@ -68,6 +69,17 @@ class RepeatReport:
             )
             lines += self._describe_aborted(group.name, partitions)
         return truncate_lines(lines, _LINES_MAX)
+
+    def reasons(self, partition: TopicPartition) -> list[str]:
+        """Return why groups were sent records of a partition again, the most frequent reason first."""
+        counts = Counter(
+            why
+            for group in self._brokers.clients.ledger.groups.values()
+            for why, repeats in self._repeats_by_reason(list(self._partitions_of(group))).items()
+            for each in repeats
+            if each.partition == partition
+        )
+        return [why for why, _ in counts.most_common()]
 
     def _partitions_of(self, group: GroupHistory) -> Iterator[_Partition]:
         image = self._brokers.view.image()
@@ -132,11 +144,13 @@ class RepeatReport:
         if not aborted:
             return []
         count = format_count(sum(len(offsets) for _, offsets in aborted), "aborted record")
+        tenures = (trail.tenure for each in partitions for trail in each.trails)
+        cure = add_spelling("Set isolation.level=read_committed", next((t.client_id for t in tenures if t), None))
         return [
             Cause(
                 f"group {group} reads with read_uncommitted, and was sent {'' if self._sample.is_complete else 'at least '}{count} in "
                 f"{name_ranges(aborted)}. A transaction that is repeated writes them again, so they may have been "
-                "processed twice. Set isolation.level=read_committed",
+                f"processed twice. {cure}",
                 group,
             )
         ]
@@ -168,6 +182,7 @@ def _describe_repeats(group: str, why: str, repeats: Sequence[_Repeat]) -> str:
         cause = f"after {_name_members(formers)} had got them, {cause}"
     else:
         cause, cure = DEPARTURES[why]
+        cure = add_spelling(cure, formers[-1].client_id)
         cause = f"{'each of ' * (len({each.member_id for each in formers}) > 1)}{_name_members(formers)} {cause}"
     return Cause(
         f"{fact}, so they may have been processed twice: {cause}, and {successors} got them again. {cure}", group
