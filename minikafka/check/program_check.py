@@ -10,7 +10,7 @@ from typing import Literal
 from msgspec.structs import replace
 
 from minikafka import system
-from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.anomaly_cause import LOOPS, AnomalyCause
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import SHARED_STATE, check_no_results_from_earlier_run, derive_baseline
@@ -26,11 +26,11 @@ from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.episodes.stage import record_counts_per_episode
 from minikafka.check.input.input_records import CheckInput, build_input_records, load_input_sources
 from minikafka.check.input.input_schemas import encode_input_with_schemas, find_array_inputs
-from minikafka.check.judging.baseline_losses import LostWithoutFaults, settle_gaps
+from minikafka.check.judging.baseline_losses import FailsWithoutFaults, refuse_endless_loop, settle_gaps
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
 from minikafka.check.judging.unsent_results import cut_to_common_length
-from minikafka.check.judging.verdict import WITHOUT_FAULTS, Drive, JudgedRun, Progress, Verdict, build_verdict
+from minikafka.check.judging.verdict import Drive, Progress, Verdict, build_verdict
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.process.further_input import (
     RECORDS_WITH_FURTHER,
@@ -95,10 +95,8 @@ class ProgramCheck:
         async with open_local_or_dask_engine(self._options.scheduler) as self._engine:
             try:
                 await self._run_baseline_and_fault_episodes()
-            except LostWithoutFaults as loss:
-                run = JudgedRun(None, [], loss.findings, WITHOUT_FAULTS)
-                missed = {"all faults": "left out after a loss; check again when that is fixed"}
-                return dataclasses.replace(build_verdict(self._options, loss.basis, [run], [], missed), runs=0)
+            except FailsWithoutFaults as failure:
+                return failure.verdict(self._options)
         return self._final_verdict()
 
     def _final_verdict(self) -> Verdict:
@@ -186,7 +184,10 @@ class ProgramCheck:
 
     async def _run_program_once(self, plan: RunPlan, check_input: CheckInput) -> ObservedRun:
         plan = replace(plan, topics=self._topics, is_single=self._is_single)
-        return await self._engine.perform(partial(run_program, self._options, check_input, plan))
+        run = await self._engine.perform(partial(run_program, self._options, check_input, plan))
+        if not plan.episodes:
+            refuse_endless_loop(run, list(check_input.topics), self._name)
+        return run
 
     async def _measure_fault_free_baseline(self) -> Baseline:
         """Run the program without faults: once alone, and then in other orders at the same time."""
@@ -305,7 +306,7 @@ class ProgramCheck:
         baseline = extend_baseline_with_extra_records(baseline, runs, further)
         count = len(baseline.counts)
         if count > len(usual):
-            baseline.basis += f"; the episodes use up to {count} records"
+            baseline = replace(baseline, basis=f"{baseline.basis}; the episodes use up to {count} records")
         spare = [*longer.records[count:], *longer.spare][: len(longer.spare)]
         self._input = replace(longer, records=longer.records[:count], spare=spare)
         return baseline
@@ -431,7 +432,7 @@ class ProgramCheck:
         for finding in findings:
             if finding.is_accepted(self._options.duplicate_tolerance):
                 continue
-            if finding.kind == "stuck":
+            if finding.kind == "stuck" and finding.cause not in LOOPS.values():
                 remarks.append(f"the check stopped waiting; if the program retries later, {fix}")
             elif finding.kind == "lost" and has_store:
                 remarks.append(f"if the program takes up unfinished records after some time, {fix}")

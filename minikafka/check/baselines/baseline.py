@@ -27,7 +27,7 @@ _ids_in = lru_cache(maxsize=1 << 14)(find_record_ids)
 """The same results are searched again at each commit."""
 
 
-class Baseline(Struct):
+class Baseline(Struct, frozen=True):
     """The results of the runs without faults, and how other results are compared with them.
 
     Args:
@@ -123,9 +123,9 @@ class Baseline(Struct):
         is_judged_alone = self.compare == "ids" and not (self.sums or self.totals)
         return not is_judged_alone or self.sink_lacking_results(record, {}) is not None
 
-    def ignore_fields(self, rule: str, fields: Iterable[str]) -> None:
-        """Leave fields out of the comparison. A field keeps the first rule that applied to it."""
-        self.ignored = dict.fromkeys(fields, rule) | self.ignored
+    def ignoring(self, rule: str, fields: Iterable[str]) -> Baseline:
+        """Return a baseline that leaves fields out of the comparison. A field keeps the first rule that applied."""
+        return replace(self, ignored=dict.fromkeys(fields, rule) | self.ignored)
 
     def restrict_to_records(self, records: Collection[str]) -> Baseline:
         """Return the baseline of a run that got only some of the records."""

@@ -65,44 +65,75 @@ def derive_baseline(
     """
     first = runs[0]
     candidates = _find_result_sinks(options, topics, first)
-    baseline = Baseline(list(topics), candidates, usage=_merge_kafka_usage(runs), row_keys=row_keys or {})
-    baseline.dead_letter_topics = list(options.dead_letters)
-    baseline.dead_letter_count = len(baseline.dead_letters(first.results))
+    baseline = _outline(options, topics, runs, candidates, row_keys or {})
     _check_application_accepted_input(options, baseline, first)
+    baseline = _with_compared_sinks(baseline, options, first)
+    user_ignored = _fields_ignored_by_user(options, [result for result in first.results if result.sink in candidates])
+    baseline = _with_startup_results(baseline.ignoring("ignored", user_ignored), first)
+    _check_runs_have_own_results(options, baseline, runs)
+    if baseline.compare == "ids":
+        baseline = _with_running_totals(_with_result_counts(baseline, runs), runs)
+        if options.compare is None and not (baseline.has_only_log_sinks or row_keys):
+            baseline = _with_totals_without_id(baseline, runs, candidates, user_ignored)
+        keeps_order = not options.program or all(_preserves_input_order(baseline, run) for run in runs)
+        baseline = replace(baseline, keeps_order=keeps_order)
+    else:
+        baseline = _with_results_without_ids(baseline, runs, may_compare_last=options.compare is None)
+    remarks = [
+        *baseline.remarks,
+        *_describe_undecoded_values(baseline, has_ignored=BYTES in user_ignored),
+        *_describe_baseline_caveats(options, baseline, first, candidates),
+    ]
+    basis = _describe_baseline(baseline, runs)
+    return replace(baseline, detours=_find_detours(baseline, first), basis=basis, remarks=remarks)
+
+
+def _outline(
+    options: CheckOptions,
+    topics: Sequence[str],
+    runs: Sequence[ObservedRun],
+    sinks: list[str],
+    row_keys: dict[str, str],
+) -> Baseline:
+    """Return a baseline that knows where the results and the dead letters are, but expects no result yet."""
+    return Baseline(
+        list(topics),
+        sinks,
+        usage=_merge_kafka_usage(runs),
+        row_keys=row_keys,
+        dead_letter_topics=list(options.dead_letters),
+        dead_letter_count=sum(result.sink in options.dead_letters for result in runs[0].results),
+    )
+
+
+def _with_compared_sinks(baseline: Baseline, options: CheckOptions, first: ObservedRun) -> Baseline:
+    """Return the baseline with its way of comparing. If that is by ids, only the sinks with ids remain."""
     named = dict.fromkeys(result.sink for result in baseline.select_results_to_compare(first.results))
     raw = [result for result in first.results if result.undecoded and result.sink in baseline.sinks]
     if any(result.sink in named and not baseline.record_ids_of(result) for result in raw):
         named = {}  # among raw bytes, an id is found only if its neighbours are not letters
-    baseline.compare = options.compare or ("ids" if named else "all")
-    if baseline.compare == "ids" and named:
-        baseline.sinks = list(named)
-    candidate_results = [result for result in first.results if result.sink in candidates]
-    user_ignored = _fields_ignored_by_user(options, candidate_results)
-    baseline.ignore_fields("ignored", user_ignored)
-    baseline.startup = {fingerprint(result, user_ignored) for result in first.before}
+    compare = options.compare or ("ids" if named else "all")
+    return replace(baseline, compare=compare, sinks=list(named) if compare == "ids" and named else baseline.sinks)
+
+
+def _with_startup_results(baseline: Baseline, first: ObservedRun) -> Baseline:
+    return replace(baseline, startup={fingerprint(result, baseline.ignored) for result in first.before})
+
+
+def _check_runs_have_own_results(options: CheckOptions, baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
+    first = runs[0]
     compared = baseline.select_results_to_compare(first.results)
     if not compared or _may_stdout_hold_logs_instead_of_results(options, baseline, first):
         raise CheckImpossible(_explain_no_results(options, baseline, first), first.output)
     for run in runs:
         check_no_results_from_earlier_run(baseline, run, first)
-    if baseline.compare == "ids":
-        _store_expected_result_counts(baseline, runs)
-        if options.compare is None and not (baseline.has_only_log_sinks or row_keys):
-            _store_expected_totals(baseline, runs, candidates, user_ignored)
-        baseline.keeps_order = not options.program or all(_preserves_input_order(baseline, r) for r in runs)
-    else:
-        _choose_result_comparison_mode(baseline, runs, may_compare_last=options.compare is None)
-    _check_result_values_are_comparable(baseline, has_ignored=BYTES in user_ignored)
-    _store_detours(baseline, first)
-    baseline.basis = _describe_baseline(baseline, runs)
-    baseline.remarks += _describe_baseline_caveats(options, baseline, first, candidates)
-    return baseline
 
 
-def _store_detours(baseline: Baseline, first: ObservedRun) -> None:
-    passed_on = [result for result in first.results if result.sink in baseline.intermediate_topics]
-    if (detours := baseline.record_ids_in(passed_on)) < first.inputs.keys():
-        baseline.detours = detours
+def _find_detours(baseline: Baseline, first: ObservedRun) -> set[str]:
+    """Return the records that reach their result through an intermediate topic, unless all of them do."""
+    passed_on = baseline.record_ids_in(r for r in first.results if r.sink in baseline.intermediate_topics)
+    is_detour = passed_on < first.inputs.keys()
+    return passed_on - baseline.record_ids_in(baseline.dead_letters(first.results)) if is_detour else set()
 
 
 def check_no_results_from_earlier_run(baseline: Baseline, run: ObservedRun, first: ObservedRun) -> None:
@@ -150,18 +181,24 @@ def _find_result_sinks(options: CheckOptions, topics: Sequence[str], run: Observ
     written = [result for result in _results_in_user_topics(run) if result.sink not in options.dead_letters]
     if sinks or all(result.looks_like_dead_letter for result in written):
         return sinks or [LOGS["stdout"]]
-    # A topic that the application reads is a step on the way, unless some record ends there.
-    final = [result for result in written if result.sink not in run.usage.fetched]
-    finished = {name for result in final for name in find_record_ids(topics, result.text)}
-    return list(
-        dict.fromkeys(
-            result.sink
-            for result in written
-            if not final
-            or result.sink not in run.usage.fetched
-            or not finished.issuperset(find_record_ids(topics, result.text))
-        )
-    )
+    steps = _find_intermediate_topics(options, topics, run)
+    return list(dict.fromkeys(result.sink for result in written if result.sink not in steps))
+
+
+def _find_intermediate_topics(options: CheckOptions, topics: Sequence[str], run: ObservedRun) -> set[str]:
+    """Return the topics that the application reads back, and whose records all go on to a result or a dead letter."""
+    results = _results_in_user_topics(run)
+    dead = [find_record_ids(topics, result.text) for result in results if result.sink in options.dead_letters]
+    final = [result for result in results if result.sink not in (*run.usage.fetched, *options.dead_letters)]
+    if not final:
+        return set()
+    finished = {name for result in final for name in find_record_ids(topics, result.text)}.union(*dead)
+    left: dict[str, set[str]] = {topic: set() for topic in run.usage.fetched}
+    for result in results:
+        if result.sink in left:
+            left[result.sink] |= set(find_record_ids(topics, result.text)) - finished
+    # A dead letter may wrap its record, so that the id is hidden.
+    return {topic for topic, names in left.items() if len(names) <= dead.count(())}
 
 
 def _results_in_user_topics(run: ObservedRun) -> list[AppResult]:
@@ -193,18 +230,18 @@ def _check_application_accepted_input(options: CheckOptions, baseline: Baseline,
         )
 
 
-def _check_result_values_are_comparable(baseline: Baseline, *, has_ignored: bool) -> None:
-    """Refuse values that can neither be decoded nor be compared byte for byte."""
+def _describe_undecoded_values(baseline: Baseline, *, has_ignored: bool) -> list[str]:
+    """Return the remark about values that are compared byte for byte, and refuse those for which that fails too."""
     raw = [result for result in baseline.results if result.undecoded]
     if not raw or has_ignored:
-        return
+        return []
     # Binary data without a schema sometimes begins like data with one, but not in each result.
     if BYTES in baseline.ignored or all(result.undecoded != NO_SCHEMA for result in raw):
         raise CheckImpossible(
             f"the values in {raw[0].sink} cannot be decoded ({raw[0].undecoded}): let the program "
             f"register their schema at {{registry}}, or leave the values out with --ignore {BYTES}"
         )
-    baseline.remarks.append(f"the values in {raw[0].sink} cannot be decoded, so they are compared byte for byte")
+    return [f"the values in {raw[0].sink} cannot be decoded, so they are compared byte for byte"]
 
 
 def _may_stdout_hold_logs_instead_of_results(options: CheckOptions, baseline: Baseline, run: ObservedRun) -> bool:
@@ -273,13 +310,15 @@ def _fields_ignored_by_user(options: CheckOptions, results: Sequence[AppResult])
 # --- results with ids --------------------------------------------------------------------------
 
 
-def _store_expected_result_counts(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
-    """Set the number of results of each record, and the fields in which the runs differ."""
+def _with_result_counts(baseline: Baseline, runs: Sequence[ObservedRun]) -> Baseline:
+    """Return the baseline with the number of results of each record, and the fields in which the runs differ."""
     grouped_runs = [baseline.group_by_record(run.results) for run in runs]
     disputed = 0
+    expected = {}
+    varying: set[str] = set()
     for name in runs[0].inputs:
         counts = {sink: [len(by_record[name][sink]) for by_record in grouped_runs] for sink in baseline.sinks}
-        baseline.counts[name] = {sink: (min(n), max(n)) for sink, n in counts.items()}
+        expected[name] = {sink: (min(n), max(n)) for sink, n in counts.items()}
         has_result = [any(by_record[name].values()) for by_record in grouped_runs]
         # An application may wait for more records before it processes the last ones.
         disputed += any(has_result) and any(
@@ -287,12 +326,17 @@ def _store_expected_result_counts(baseline: Baseline, runs: Sequence[ObservedRun
         )
         if all(has_result):
             own = [[result for results in by_record[name].values() for result in results] for by_record in grouped_runs]
-            baseline.ignore_fields("varying", fields_differing_between_runs(own))
-    agreed = sum(map(_expects_result_in_any_sink, baseline.counts.values()))
+            varying |= fields_differing_between_runs(own)
+    agreed = sum(map(_expects_result_in_any_sink, expected.values()))
     if agreed < AGREEMENT * (agreed + disputed) or not agreed:
         raise _build_runs_differ_error(baseline, runs, has_gaps=disputed > 0)
-    baseline.results = baseline.select_results_to_compare(runs[0].results)
-    baseline.ignore_fields("sequence", _find_auto_increment_fields(baseline, runs))
+    results = baseline.select_results_to_compare(runs[0].results)
+    baseline = replace(baseline, counts=expected, results=results).ignoring("varying", varying)
+    return baseline.ignoring("sequence", _find_auto_increment_fields(baseline, runs))
+
+
+def _with_running_totals(baseline: Baseline, runs: Sequence[ObservedRun]) -> Baseline:
+    """Return the baseline with the ignored fields whose last value for each key is the same in all runs."""
     lasts = [last_result_per_key(baseline.select_results_to_compare(run.results)) for run in runs]
     # Two results per key, on average, suggest updates of a state such as a running total.
     if (
@@ -303,13 +347,14 @@ def _store_expected_result_counts(baseline: Baseline, runs: Sequence[ObservedRun
         # Only numbers are totals. Other fields of the last result belong to its record.
         steady = baseline.ignored.keys() - fields_differing_between_runs(lasts)
         values = [fields_of(result) for result in baseline.results]
-        baseline.totals = {n for n in steady if all(_is_number(row.get(n, "")) for row in values)}
+        return replace(baseline, totals={n for n in steady if all(_is_number(row.get(n, "")) for row in values)})
+    return baseline
 
 
-def _store_expected_totals(
+def _with_totals_without_id(
     baseline: Baseline, runs: Sequence[ObservedRun], sinks: Sequence[str], user_ignored: set[str]
-) -> None:
-    """Set the totals among the results without an id, if all runs agree on them."""
+) -> Baseline:
+    """Return the baseline with the totals among the results without an id, if all runs agree on them."""
     without_id = [baseline.results_without_id(run.results, set(sinks) - {*LOGS.values()}) for run in runs]
     rows = [fields_of(result) for result in without_id[0]]
     # Totals can be consecutive by chance, but they do not begin at 1 as serial ids do.
@@ -324,17 +369,14 @@ def _store_expected_totals(
         "ignored": user_ignored,
     }
     ignored = {name: rule for rule, names in rules.items() for name in names}
-    baseline.sums_ignored = ignored
     old = {fingerprint(result, ignored) for result in runs[0].before}
-    baseline.sums = [
+    sums = [
         result
         for result in without_id[0]
         if looks_like_aggregate(result, ignored) and fingerprint(result, ignored) not in old
     ]
-    if any(baseline.find_mismatched_totals(run.results)[0] for run in runs):
-        baseline.sums = []
-    if not baseline.sums:
-        baseline.sums_ignored = {}
+    summed = replace(baseline, sums=sums, sums_ignored=ignored)
+    return summed if sums and not any(summed.find_mismatched_totals(run.results)[0] for run in runs) else baseline
 
 
 def _preserves_input_order(baseline: Baseline, run: ObservedRun) -> bool:
@@ -396,37 +438,35 @@ def _consecutive_number_fields(results: Sequence[AppResult]) -> Iterator[str]:
 # --- results without ids -----------------------------------------------------------------------
 
 
-def _choose_result_comparison_mode(baseline: Baseline, runs: Sequence[ObservedRun], *, may_compare_last: bool) -> None:
-    """Set the results that are compared, and the fields in which the runs differ.
+def _with_results_without_ids(baseline: Baseline, runs: Sequence[ObservedRun], *, may_compare_last: bool) -> Baseline:
+    """Return the baseline with the results that are compared, and the fields in which the runs differ.
 
     Args:
         may_compare_last: True if the last result of each key may be compared instead of all.
     """
     everything = [baseline.select_results_to_compare(run.results) for run in runs]
     lasts = [last_result_per_key(results) for results in everything]
-    baseline.overwrites = any(run.overwrites for run in runs)
+    baseline = replace(baseline, overwrites=any(run.overwrites for run in runs))
     if baseline.has_only_log_sinks and baseline.compare == "all":
-        _keep_log_lines_common_to_all_runs(baseline, runs, everything)
-        return
+        return _with_owners(_with_common_log_lines(baseline, runs, everything), runs)
     is_steadier = _have_equal_result_counts(lasts) and (
         not _have_equal_result_counts(everything)
         or fields_differing_between_runs(lasts) < fields_differing_between_runs(everything)
     )
     # Only a program that updates its keys, twice on average, has a last state to compare.
     if may_compare_last and is_steadier and 2 * len(lasts[0]) <= len(everything[0]):
-        baseline.compare = "last"
+        baseline = replace(baseline, compare="last")
     compared = lasts if baseline.compare == "last" else everything
     differing = fields_differing_between_runs(compared) - baseline.ignored.keys()
     if baseline.compares_aggregated_state:
         _check_no_total_is_lower_after_burst(compared, differing, runs[-1].output)
-    baseline.ignore_fields("varying", differing)
+    baseline = baseline.ignoring("varying", differing)
     if baseline.compare == "all" and baseline.sinks == [COMMAND] and len(runs) > 1:
         # A table numbers its rows in order of arrival, usually in its first column or in `id`.
-        baseline.ignore_fields(
+        baseline = baseline.ignoring(
             "sequence", {"1", "id"} & _find_order_dependent_counter_fields(compared, set(baseline.ignored))
         )
-    baseline.startup = {fingerprint(result, baseline.ignored) for result in runs[0].before}
-    baseline.results = everything[0]
+    baseline = replace(_with_startup_results(baseline, runs[0]), results=everything[0])
     has_values = any(fields_of(result).keys() - baseline.ignored - {KEY} for result in compared[0])
     if (
         (baseline.compares_aggregated_state and differing and not has_values)
@@ -434,8 +474,7 @@ def _choose_result_comparison_mode(baseline: Baseline, runs: Sequence[ObservedRu
         or (baseline.output_topics and any(_accumulates_across_runs(name, lasts) for name in differing))
     ):
         raise _build_runs_differ_error(baseline, runs)
-    if not baseline.compares_aggregated_state:
-        _assign_results_to_records(baseline, runs)
+    return baseline if baseline.compares_aggregated_state else _with_owners(baseline, runs)
 
 
 def _check_no_total_is_lower_after_burst(
@@ -486,42 +525,47 @@ def _accumulates_across_runs(field: str, final_results_per_run: Sequence[Sequenc
     )
 
 
-def _keep_log_lines_common_to_all_runs(
+def _with_common_log_lines(
     baseline: Baseline, runs: Sequence[ObservedRun], lines: Sequence[Sequence[AppResult]]
-) -> None:
-    """Keep the lines of a log that all runs have, and that appeared after an input record."""
+) -> Baseline:
+    """Return the baseline with the lines of a log that all runs have, and that appeared after an input record."""
     for name in fields_differing_between_runs(lines):
         values = [{fields_of(line).get(name) for line in run_lines} - {None} for run_lines in lines]
         # A field with hardly any common values, such as a duration, would make all lines differ.
         if len(reduce(and_, values)) < (1 - AGREEMENT) * len(values[0]):
-            baseline.ignore_fields("varying", [name])
+            baseline = baseline.ignoring("varying", [name])
     marks = [Counter(fingerprint(line, baseline.ignored) for line in run_lines) for run_lines in lines]
     common = reduce(and_, marks)
+    results = []
+    remarks = []
     for line in lines[0]:
         mark = fingerprint(line, baseline.ignored)
         if common[mark] > 0:
             common[mark] -= 1
-            baseline.results.append(line)
-    if varying := len(lines[0]) - len(baseline.results):
-        baseline.remarks.append(
+            results.append(line)
+    if varying := len(lines[0]) - len(results):
+        remarks.append(
             f"the check ignores {format_count(varying, 'line')} that not all runs without faults printed; if such "
             "lines are results, the application loses them [no-result]"
         )
     # Many lines of a log are not results, so a small common part is enough.
-    if len(baseline.results) < (1 - AGREEMENT) * len(lines[0]) or not baseline.results:
+    if len(results) < (1 - AGREEMENT) * len(lines[0]) or not results:
         raise _build_runs_differ_error(baseline, runs)
-    _assign_results_to_records(baseline, runs)
+    return replace(baseline, results=results, remarks=remarks)
 
 
-def _assign_results_to_records(baseline: Baseline, runs: Sequence[ObservedRun]) -> None:
-    """Assign each result to the input record after which it appeared, if that is only one."""
+def _with_owners(baseline: Baseline, runs: Sequence[ObservedRun]) -> Baseline:
+    """Return the baseline with each result assigned to the record after which it appeared, if that is only one."""
     owners: dict[str, set[str]] = defaultdict(set)
     for run in runs:
         for name, result in run.owners:
             owners[fingerprint(result, baseline.ignored)].add(name)
-    baseline.owners = {mark: min(names) for mark, names in owners.items() if len(names) == 1}
-    for name, by_sink in baseline.group_by_record(baseline.results).items():
-        baseline.counts[name] = {sink: (len(results), len(results)) for sink, results in by_sink.items()}
+    baseline = replace(baseline, owners={mark: min(names) for mark, names in owners.items() if len(names) == 1})
+    counts = {
+        name: {sink: (len(results), len(results)) for sink, results in by_sink.items()}
+        for name, by_sink in baseline.group_by_record(baseline.results).items()
+    }
+    return replace(baseline, counts=counts)
 
 
 # --- words -------------------------------------------------------------------------------------

@@ -25,7 +25,7 @@ REASONS: Mapping[str, str] = {
     "varying-count": "for some records, the number of results differs without faults",
     "no-id": "in some results they belong to no record and are not a total; add --compare all",
     "last-only": "only the last result of each key counts",
-    "dead-letter": "a dead letter can change them; this applies only to runs that have a new one",
+    "dead-letter": "a dead letter can change them",
 }
 """Why the values of some fields are not compared, by the name of the rule."""
 
@@ -43,7 +43,8 @@ def describe_ignored_fields(baseline: Baseline, results: Iterable[AppResult]) ->
             fields[rule] |= compared
     for rule, names in fields.items():
         if names:
-            yield f"the values of {format_field_names(names)} are not compared: {REASONS[rule]} [{rule}]"
+            when = "in a run with more dead letters than without faults, " * (rule == "dead-letter")
+            yield f"{when}the values of {format_field_names(names)} are not compared: {REASONS[rule]} [{rule}]"
 
 
 def _rule_excluding_result_from_comparison(baseline: Baseline, result: AppResult) -> str:

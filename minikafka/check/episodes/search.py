@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
-from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause, suggest_fixes_for_cause
+from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
@@ -17,6 +17,7 @@ from minikafka.check.episode import LARGE_BACKLOG, Episode
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.loss_causes import LossCauses
 from minikafka.check.judging.findings import Finding, merge_findings, summarize_findings
+from minikafka.check.judging.run_findings import suggest_fixes
 from minikafka.check.judging.verdict import JudgedRun, Progress
 from minikafka.check.observation.application_run import CONFIRMING_KILL, PlayedEpisode
 from minikafka.check.observation.observed_run import ObservedRun
@@ -26,7 +27,7 @@ TIMEOUT_FACTOR = 1.5
 """The factor for the waits of a run that is repeated because the program may have been slow."""
 RERUNS_WITHOUT_KILL_MAX = 2
 """A run without the kill can miss the moment at which the first run lost its record."""
-_LEFT_OUT = "left out after a loss or a stall; check again when that is fixed"
+_LEFT_OUT = "a simpler episode has failed; check again when that is fixed"
 _CATCH_BAD_RECORD = "catch the error for each record, and write only that record to a topic for dead letters"
 
 Play: TypeAlias = Callable[[Sequence[Episode], float], Awaitable[tuple[ObservedRun, list[Finding]]]]
@@ -174,7 +175,9 @@ class EpisodeSearch:
                     "the affected records have no result of their own; "
                     "give each record its own key with --key or --input"
                 )
-            why = report.not_covered or "its moment did not come"
+            why = (
+                report.not_covered or f"the program did nothing that this fault could hit; try --episode {episode.name}"
+            )
             self.not_covered |= dict.fromkeys(episode.fault_descriptions, why)
             self._progress.advance("", episode.allows_confirming_kill and episode not in self.outcomes)
             if episode.statement is not None and not report.faults:
@@ -237,7 +240,8 @@ class EpisodeSearch:
             if causes - confirmed:
                 self._remarks.append(
                     f"after {episode.description} (episode {episode.name}), the program fell silent once "
-                    "with results missing; it did not when the episode was repeated alone"
+                    "with results missing; it did not when the episode was repeated alone. "
+                    f"To look for a rare hang, check again with --episode {episode.name}"
                 )
         for episode, outcome in self.outcomes.items():
             self.outcomes[episode] = outcome._replace(is_unsure=False)
@@ -366,9 +370,8 @@ class EpisodeSearch:
         findings[:] = [self._with_cause(f, cause) if f.cause is guess else f for f in findings]
 
     def _with_cause(self, finding: Finding, cause: AnomalyCause) -> Finding:
-        baseline = self._baseline
-        cures = suggest_fixes_for_cause(cause, baseline.usage.client, has_topics=bool(baseline.output_topics))
-        return replace(finding, cause=cause, cures=cures)
+        finding = replace(finding, cause=cause.if_shown_by(set(finding.facts)))
+        return replace(finding, cures=suggest_fixes(finding, self._baseline))
 
     # --- for the verdict -------------------------------------------------------------------------
 
@@ -413,9 +416,9 @@ class EpisodeSearch:
             if harms := merge_findings(
                 harm for harm in all_harms if harm.cause not in explained and harm not in counted
             ):
-                cure = _CATCH_BAD_RECORD if episode.first_fault_name == "bad-record" else harms[0].cures[0]
+                cures = [_CATCH_BAD_RECORD] if episode.first_fault_name == "bad-record" else harms[0].cures[:1]
                 yield (
-                    f"with {episode.description}: {summarize_findings(harms, unit=None)}; {cure}. "
+                    f"with {episode.description}: {'; '.join([summarize_findings(harms, unit=None), *cures])}. "
                     f"To make this a finding, add --fault {episode.first_fault_name}"
                 )
             if report.has_suspicion and not all_harms:

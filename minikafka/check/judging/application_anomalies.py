@@ -6,12 +6,16 @@ Pure logic over an `ApplicationRun`.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
 from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause
+from minikafka.check.cures import Setting
+from minikafka.check.evidence import Fact
+from minikafka.check.judging.record_facts import find_facts
+from minikafka.check.judging.step_index import StepIndex, has_step_beyond, offset_of, steps_between
 from minikafka.check.observation.application_run import ONE_INSTANCE_ENDED, ApplicationRun, Position, RunStep
 
 CLOSE_S = 2.0
@@ -20,6 +24,8 @@ CLOSE_S = 2.0
 _WORK = ("received", "sent", "acknowledged", "refused", "committed")
 _EARLY = (*EARLY_COMMITS, AnomalyCause.NOT_FLUSHED)
 """Kinds of an early commit that only the calls of the application can tell apart."""
+_MISSING_COMMITS = (AnomalyCause.COMMIT_LATE, AnomalyCause.UNCOMMITTED_AT_STOP, AnomalyCause.READ_AGAIN, None)
+"""Causes of a repeat that offsets in the transaction of the results would have prevented."""
 _ANSWERS = ("acknowledged", "refused", "unconfirmed")
 
 
@@ -33,6 +39,7 @@ class ApplicationAnomaly(NamedTuple):
         other: a step of another record that shows the cause.
         alternative_causes: other causes that the steps cannot rule out.
         has_kept_running: True if the record was lost although no process ended after its delivery.
+        facts: what the run shows about the record.
     """
 
     name: str
@@ -42,11 +49,13 @@ class ApplicationAnomaly(NamedTuple):
     other: RunStep | None = None
     alternative_causes: tuple[AnomalyCause, ...] = ()
     has_kept_running: bool = False
+    facts: frozenset[Fact] = frozenset()
 
 
 def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
     """Return the anomalies of a run, in order of the input records."""
-    finder = _AnomalyCauseFinder(run)
+    index = StepIndex(run)
+    finder = _AnomalyCauseFinder(run, index)
     anomalies = []
     for record in run.inputs:
         expected = run.expected.get(record, 1)
@@ -58,66 +67,45 @@ def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
             anomalies.append(finder.explain_missing_result(record))
         elif stored > expected > 0:
             anomalies.append(ApplicationAnomaly("repeated", record, finder.cause_of_duplicate(record)))
-    return anomalies + list(finder.find_reordered_results())
+    return [_with_evidence(each, run, index) for each in anomalies + list(finder.find_reordered_results())]
+
+
+def _with_evidence(anomaly: ApplicationAnomaly, run: ApplicationRun, index: StepIndex) -> ApplicationAnomaly:
+    """Add the facts about the anomaly's record, and withdraw a cause that they do not show."""
+    facts = anomaly.facts | find_facts(run, index, anomaly.record, is_missing=anomaly.name in ("lost", "stuck"))
+    return anomaly._replace(cause=anomaly.cause.if_shown_by(facts), facts=facts)
 
 
 class _AnomalyCauseFinder:
-    """Finds the cause of an anomaly in a run's steps, which it indexes by record and partition."""
+    """Proposes the likeliest cause of an anomaly. `find_anomalies` accepts it only with its evidence."""
 
-    def __init__(self, run: ApplicationRun) -> None:
+    def __init__(self, run: ApplicationRun, index: StepIndex) -> None:
         self._run = run
-        self._by_record: dict[str, list[RunStep]] = defaultdict(list)
-        self._by_kind: dict[str, list[RunStep]] = defaultdict(list)
-        self._by_partition: dict[tuple[str, str, int], list[RunStep]] = defaultdict(list)
-        for step in run.steps:
-            self._by_kind[step.kind].append(step)
-            for record in step.records:
-                self._by_record[record].append(step)
-            if step.position is not None:
-                self._by_partition[step.kind, *step.position[:2]].append(step)
-        self._ended = [step for step in run.steps if step.kind in ("killed", "stopped")]
+        self._index = index
         self._exits_of_any_instance = [
-            *self._ended,
-            *(step for step in self._by_kind["event"] if step.text.startswith(ONE_INSTANCE_ENDED)),
+            *index.exits,
+            *(step for step in index.by_kind["event"] if step.text.startswith(ONE_INSTANCE_ENDED)),
         ]
         self._answers = {step.number: step for step in run.steps if step.kind in _ANSWERS}
-        self._record_at = {position: record for record, position in run.inputs.items()}
-
-    def _steps_of_record(self, record: str, kind: str) -> list[RunStep]:
-        return [step for step in self._by_record[record] if step.kind == kind]
-
-    def _steps_in_partition(self, position: Position, kind: str) -> list[RunStep]:
-        """Return the steps of a kind in the partition of a position."""
-        return self._by_partition[kind, *position[:2]]
 
     def explain_missing_result(self, record: str) -> ApplicationAnomaly:
         """Return why a record has too few results."""
         position = self._run.inputs[record]
+        commit = self._index.commit_past(record)
+        if record in self._run.vanished:
+            return ApplicationAnomaly("lost", record, self._run.vanished[record], commit)
+        is_in_transaction = self._run.usage.settings.get(Setting.OFFSETS_IN_TRANSACTION, False)
+        if (abort := self._index.abort_since_delivery(record)) and (is_in_transaction or commit is None):
+            return ApplicationAnomaly("lost" if commit else "stuck", record, AnomalyCause.NOT_REWOUND, commit, abort)
         if (direct_cause := self._find_loss_cause_other_than_offsets(record)) is not None:
             usage = self._run.usage
-            commits = self._steps_in_partition(position, "committed")
-            is_open = all(_offset_of(commit) <= position.offset for commit in commits)
+            commits = self._index.in_partition(position, "committed")
+            is_open = all(offset_of(commit) <= position.offset for commit in commits)
             is_open &= usage.commits > 0 and usage.commit_s is None  # a timer may yet commit
             is_stuck = is_open and direct_cause is AnomalyCause.SET_ASIDE
             return ApplicationAnomaly("stuck" if is_stuck else "lost", record, direct_cause)
-        for commit in self._steps_in_partition(position, "committed"):
-            if _offset_of(commit) > position.offset:
-                cause = self._cause_of_loss(record, commit)
-                if not self._run.usage.sees_calls:
-                    cause = self._infer_loss_cause_from_requests(record, commit, cause)
-                    cause = self._reconcile_cause_with_exit(record, commit, cause)
-                other = None
-                if cause is AnomalyCause.SEQUENCE_GAP:
-                    other = self._last_failed_request_before(self._steps_of_record(record, "refused")[0])
-                if cause is AnomalyCause.ERROR_SWALLOWED and not self._steps_of_record(record, "sent"):
-                    other = self._find_rejected_write_before_commit(record, commit)
-                if cause in (AnomalyCause.HIGHEST_OFFSET, AnomalyCause.WRONG_OFFSET):
-                    other = self._find_delivery_of_last_committed_record(
-                        commit, same_partition=cause is AnomalyCause.HIGHEST_OFFSET
-                    )
-                alternatives = tuple(self._alternative_causes_of_loss(record, commit, cause))
-                has_kept_running = self._has_kept_running_since_delivery(record)
-                return ApplicationAnomaly("lost", record, cause, commit, other, alternatives, has_kept_running)
+        if commit is not None:
+            return self._explain_committed_record(record, commit)
         if self._did_consumer_skip_record(record, position):
             cause = self._cause_of_skip(record, position, 0.0, inf)
             return ApplicationAnomaly("lost", record, cause)
@@ -127,23 +115,43 @@ class _AnomalyCauseFinder:
         work = [step for step in self._run.steps if step.kind in _WORK]
         last = next(reversed([step for step in work if step.kind == "refused"] or work), None)
         # Without commits, nothing shows whether the program has gone on, so it may well have processed the record.
-        is_unheeded = last is not None and last.kind == "refused" and self._process_exit_after(last) is None
+        is_unheeded = last is not None and last.kind == "refused" and self._index.exit_after(last) is None
         cause = AnomalyCause.STOPPED_WRITING if is_unheeded and self._never_commits else AnomalyCause.NOT_REACHED
         return ApplicationAnomaly("stuck", record, cause, other=last)
 
+    def _explain_committed_record(self, record: str, commit: RunStep) -> ApplicationAnomaly:
+        cause = self._cause_of_loss(record, commit)
+        if not self._run.usage.sees_calls:
+            cause = self._infer_loss_cause_from_requests(record, commit, cause)
+            cause = self._reconcile_cause_with_exit(record, commit, cause)
+        other = None
+        if cause is AnomalyCause.SEQUENCE_GAP:
+            other = self._last_failed_request_before(self._index.of_record(record, "refused")[0])
+        if cause is AnomalyCause.CLIENT_COMMITTED:
+            other = self._index.transaction_end_after(self._index.of_record(record, "refused")[-1])
+        if cause is AnomalyCause.ERROR_SWALLOWED and not self._index.of_record(record, "sent"):
+            other = self._find_rejected_write_before_commit(record, commit)
+        if cause in (AnomalyCause.HIGHEST_OFFSET, AnomalyCause.WRONG_OFFSET):
+            other = self._find_delivery_of_last_committed_record(
+                commit, same_partition=cause is AnomalyCause.HIGHEST_OFFSET
+            )
+        alternatives = tuple(self._alternative_causes_of_loss(record, commit, cause))
+        has_kept_running = self._has_kept_running_since_delivery(record)
+        return ApplicationAnomaly("lost", record, cause, commit, other, alternatives, has_kept_running)
+
     def _has_kept_running_since_delivery(self, record: str) -> bool:
-        received = self._steps_of_record(record, "received")
-        return bool(received) and not _steps_between(self._exits_of_any_instance, received[0].at_s)
+        received = self._index.of_record(record, "received")
+        return bool(received) and not steps_between(self._exits_of_any_instance, received[0].at_s)
 
     def _alternative_causes_of_loss(self, record: str, commit: RunStep, cause: AnomalyCause) -> Iterator[AnomalyCause]:
         """Yield the causes that remain possible, because a fetch does not prove that the program began the record."""
         if self._run.usage.sees_calls or cause not in COMMITS_WITHOUT_RESULT:
             return
-        resumed = _steps_between(self._steps_in_partition(self._run.inputs[record], "resumed"), 0, commit.at_s)
-        if len(resumed) > 1 and _offset_of(resumed[-1]) < 0:
+        resumed = steps_between(self._index.in_partition(self._run.inputs[record], "resumed"), 0, commit.at_s)
+        if len(resumed) > 1 and offset_of(resumed[-1]) < 0:
             yield AnomalyCause.SKIPPED  # a rebalance or a restart came before the first commit
-        received = _steps_between(self._steps_of_record(record, "received"), 0, commit.at_s)
-        is_passed_over = received[1:] and not _steps_between(self._steps_of_record(record, "sent"), received[-1].at_s)
+        received = steps_between(self._index.of_record(record, "received"), 0, commit.at_s)
+        is_passed_over = received[1:] and not steps_between(self._index.of_record(record, "sent"), received[-1].at_s)
         if is_passed_over and cause is not AnomalyCause.TAKEN_FOR_DONE:
             yield AnomalyCause.TAKEN_FOR_DONE
         if cause in _EARLY and self._has_rebalanced_before(record, commit):
@@ -151,35 +159,35 @@ class _AnomalyCauseFinder:
 
     def _has_rebalanced_before(self, record: str, commit: RunStep) -> bool:
         """Return True if the process went through a rebalance in the episode of a lost record, before its commit."""
-        started_s = self._process_start_time_of(commit)
+        started_s = self._index.process_start_s(commit)
         episode, _ = self._run.find_episode_causing_anomaly("lost", record)
-        assignments = _steps_between(self._steps_in_partition(self._run.inputs[record], "resumed"), started_s)
-        rebalances = [*assignments[1:], *self._by_kind["rebalanced"]]
-        return bool(_steps_between(rebalances, max(started_s, episode.began_s), commit.at_s))
+        assignments = steps_between(self._index.in_partition(self._run.inputs[record], "resumed"), started_s)
+        rebalances = [*assignments[1:], *self._index.by_kind["rebalanced"]]
+        return bool(steps_between(rebalances, max(started_s, episode.began_s), commit.at_s))
 
     def _cause_of_loss_without_commits(self, record: str) -> AnomalyCause:
-        if self._steps_of_record(record, "acknowledged"):
-            return AnomalyCause.RESULT_VANISHED
-        has_failed = any(self._by_kind[kind] for kind in ("refused", "failed", "fault"))
+        if self._index.of_record(record, "acknowledged"):
+            return AnomalyCause.RESULT_ABORTED
+        has_failed = any(self._index.by_kind[kind] for kind in ("refused", "failed", "fault"))
         return AnomalyCause.ERROR_SWALLOWED if has_failed else AnomalyCause.NOT_SENT_AGAIN
 
     def _find_loss_cause_other_than_offsets(self, record: str) -> AnomalyCause | None:
         """Return the cause of a loss that the offsets of the input do not explain."""
         is_request = self._run.inputs[record].partition < 0
-        if self._steps_of_record(record, "acknowledged"):
-            return AnomalyCause.RESULT_VANISHED if is_request else None
-        if forwarded := self._steps_of_record(record, "forwarded"):
+        if self._index.of_record(record, "acknowledged"):
+            return AnomalyCause.RESULT_ABORTED if is_request else None
+        if forwarded := self._index.of_record(record, "forwarded"):
             assert forwarded[-1].position is not None
             is_read = forwarded[-1].position.topic in self._run.usage.fetched
             return AnomalyCause.LOST_ON_THE_WAY if is_read else AnomalyCause.SET_ASIDE
-        if self._steps_of_record(record, "saved") and not self._steps_of_record(record, "refused"):
+        if self._index.of_record(record, "saved") and not self._index.of_record(record, "refused"):
             return AnomalyCause.SAVED_ONLY
         return AnomalyCause.ANSWERED_EARLY if is_request else None
 
     @property
     def _never_commits(self) -> bool:
         usage = self._run.usage
-        has_group = usage.sees_calls and self._by_kind["resumed"]
+        has_group = usage.sees_calls and self._index.by_kind["resumed"]
         return not (has_group or usage.commits)
 
     def _never_commits_but_processed_later_record(self, position: Position) -> bool:
@@ -192,7 +200,7 @@ class _AnomalyCauseFinder:
     def _infer_loss_cause_from_requests(self, record: str, commit: RunStep, cause: AnomalyCause) -> AnomalyCause:
         """Return the cause of a loss as far as the requests of a program show it."""
         usage = self._run.usage
-        acknowledged = [step.position for step in self._steps_of_record(record, "acknowledged")]
+        acknowledged = [step.position for step in self._index.of_record(record, "acknowledged")]
         if usage.in_memory:
             return AnomalyCause.IN_MEMORY
         if usage.idempotent and any(
@@ -202,34 +210,32 @@ class _AnomalyCauseFinder:
         if acknowledged and usage.transactional and cause is not AnomalyCause.SKIPPED:
             return AnomalyCause.RESULT_ABORTED
         # A process cannot ignore the error that an earlier process got.
-        own_refusals = _steps_between(self._steps_of_record(record, "refused"), self._process_start_time_of(commit))
+        own_refusals = steps_between(self._index.of_record(record, "refused"), self._index.process_start_s(commit))
         is_refuted = cause is AnomalyCause.ERROR_SWALLOWED and not own_refusals
         if cause not in _EARLY and not is_refuted:
             return cause
-        if acknowledged and not usage.waits_for_replicas:
-            return AnomalyCause.RESULT_VANISHED
         # A result on a closed or held connection reaches no broker, so it leaves no step.
-        if not usage.awaits_acks and (self._steps_of_record(record, "sent") or not self._uses_acks_0_for_other_data()):
+        if not usage.awaits_acks and (self._index.of_record(record, "sent") or not self._uses_acks_0_for_other_data()):
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._cause_of_unwritten_result(record, commit)
 
     def _uses_acks_0_for_other_data(self) -> bool:
         """Return True if the program gets responses for its results, or sends only heartbeats and the like."""
-        sent = self._by_kind["sent"]
+        sent = self._index.by_kind["sent"]
         sends_no_result = bool(sent) and not any(step.records for step in sent)
-        return sends_no_result or any(step.records for step in self._by_kind["acknowledged"])
+        return sends_no_result or any(step.records for step in self._index.by_kind["acknowledged"])
 
     def _cause_of_unwritten_result(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why a committed record has no result, from what its process went through."""
-        started_s = self._process_start_time_of(commit)
-        received_s = self._steps_of_record(record, "received")[0].at_s
-        failures = _steps_between(self._by_kind["failed"], started_s, commit.at_s)
+        started_s = self._index.process_start_s(commit)
+        received_s = self._index.of_record(record, "received")[0].at_s
+        failures = steps_between(self._index.by_kind["failed"], started_s, commit.at_s)
         episode, _ = self._run.find_episode_causing_anomaly("lost", record)
-        if _steps_between(failures, min(received_s, episode.began_s)) or self._find_rejected_write_before_commit(
+        if steps_between(failures, min(received_s, episode.began_s)) or self._find_rejected_write_before_commit(
             record, commit
         ):
             return AnomalyCause.ERROR_SWALLOWED
-        end = self._process_exit_after(commit)
+        end = self._index.exit_after(commit)
         if end is not None and end.clean:
             return AnomalyCause.NOT_FLUSHED
         # A kill with a reason only confirms the loss.
@@ -242,13 +248,13 @@ class _AnomalyCauseFinder:
 
     def _reconcile_cause_with_exit(self, record: str, commit: RunStep, cause: AnomalyCause) -> AnomalyCause:
         """Return another cause if a failed write ended the process, which therefore did not go on."""
-        end = self._process_exit_after(commit)
+        end = self._index.exit_after(commit)
         if end is None or not self._is_last_act_of_process(commit, end):
             return cause
         is_closing = end.at_s - commit.at_s <= CLOSE_S
         if cause is AnomalyCause.ERROR_SWALLOWED and end.clean:
             # A program that exits when it has no input left may have ignored the error.
-            last = self._last_record_of_commit(commit)
+            last = self._index.last_record_of_commit(commit)
             has_gone_on = last != record and self._run.outputs.get(last)
             return AnomalyCause.COMMITTED_ON_CLOSE if is_closing and not has_gone_on else cause
         if cause is AnomalyCause.ERROR_SWALLOWED:
@@ -265,35 +271,30 @@ class _AnomalyCauseFinder:
     def _is_last_act_of_process(self, commit: RunStep, end: RunStep) -> bool:
         """Return True if the process ended by itself after a commit, without any further work."""
         assert commit.position is not None
-        signals = _steps_between(self._by_kind["signalled"], self._process_start_time_of(commit), end.at_s)
-        work = [*self._by_kind["sent"], *self._steps_in_partition(commit.position, "committed")]
+        signals = steps_between(self._index.by_kind["signalled"], self._index.process_start_s(commit), end.at_s)
+        work = [*self._index.by_kind["sent"], *self._index.in_partition(commit.position, "committed")]
         has_worked = any(commit.at_s < step.at_s <= end.at_s for step in work)
         return end.kind == "stopped" and not (signals or has_worked)
 
     def _is_work_interrupted_after(self, commit: RunStep) -> bool:
         """Return True if a process ended or a write failed after a commit. Only then can an early commit do harm."""
-        interruptions = [*self._exits_of_any_instance, *self._by_kind["failed"], *self._by_kind["refused"]]
-        return bool(_steps_between(interruptions, commit.at_s))
+        interruptions = [*self._exits_of_any_instance, *self._index.by_kind["failed"], *self._index.by_kind["refused"]]
+        return bool(steps_between(interruptions, commit.at_s))
 
     def _infer_early_commit_cause_from_requests(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return the kind of an early commit. Requests do not show whether the client or the program made it."""
-        if (last := self._last_record_of_commit(commit)) != record and self._run.outputs.get(last):
+        if (last := self._index.last_record_of_commit(commit)) != record and self._run.outputs.get(last):
             return AnomalyCause.HIGHEST_OFFSET
         return AnomalyCause.COMMITTED_EARLY
 
-    def _last_record_of_commit(self, commit: RunStep) -> str:
-        """Return the last record that a commit covers; empty if it is not judged."""
-        assert commit.position is not None
-        return self._record_at.get(commit.position._replace(offset=commit.position.offset - 1), "")
-
     def _find_rejected_write_before_commit(self, record: str, commit: RunStep) -> RunStep | None:
         """Return a refusal of any result between the last delivery of a record and its commit."""
-        since_s = max(s.at_s for s in self._steps_of_record(record, "received") if s.at_s <= commit.at_s)
-        return next(iter(_steps_between(self._by_kind["refused"], since_s, commit.at_s)), None)
+        since_s = max(s.at_s for s in self._index.of_record(record, "received") if s.at_s <= commit.at_s)
+        return next(iter(steps_between(self._index.by_kind["refused"], since_s, commit.at_s)), None)
 
     def _last_failed_request_before(self, answer: RunStep) -> RunStep | None:
         """Return the last failed request before a response."""
-        return next(reversed(_steps_between(self._by_kind["fault"], 0, answer.at_s)), None)
+        return next(reversed(steps_between(self._index.by_kind["fault"], 0, answer.at_s)), None)
 
     def _find_delivery_of_last_committed_record(self, commit: RunStep, *, same_partition: bool) -> RunStep | None:
         """Return the delivery of the record whose offset plus 1 was committed.
@@ -302,9 +303,9 @@ class _AnomalyCauseFinder:
             same_partition: True for a record of the commit's partition, False for one of another partition.
         """
         assert commit.position is not None
-        in_partition = self._steps_in_partition(commit.position, "received")
-        for step in reversed(_steps_between(self._by_kind["received"], 0, commit.at_s)):
-            if _offset_of(step) + 1 == _offset_of(commit) and (step in in_partition) == same_partition:
+        in_partition = self._index.in_partition(commit.position, "received")
+        for step in reversed(steps_between(self._index.by_kind["received"], 0, commit.at_s)):
+            if offset_of(step) + 1 == offset_of(commit) and (step in in_partition) == same_partition:
                 return step
         return None
 
@@ -314,22 +315,22 @@ class _AnomalyCauseFinder:
         A record that the consumer received before a restart or a rebalance must come again.
         """
         since_s = 0.0
-        if received := _steps_between(self._steps_of_record(record, "received"), 0, until_s):
-            breaks = [*self._by_kind["started"], *self._steps_in_partition(position, "resumed")]
+        if received := steps_between(self._index.of_record(record, "received"), 0, until_s):
+            breaks = [*self._index.by_kind["started"], *self._index.in_partition(position, "resumed")]
             later = (step.at_s for step in breaks if step.at_s > received[-1].at_s)
             since_s = min(later, default=inf)
-        reads = [*self._steps_in_partition(position, "received"), *self._steps_in_partition(position, "began")]
-        return _has_step_beyond_position(_steps_between(reads, since_s, until_s), position)
+        reads = [*self._index.in_partition(position, "received"), *self._index.in_partition(position, "began")]
+        return has_step_beyond(steps_between(reads, since_s, until_s), position)
 
     def _cause_of_skip(self, record: str, position: Position, since_s: float, until_s: float) -> AnomalyCause:
         """Return why the consumer did not receive a record between two times."""
-        if _has_step_beyond_position(self._steps_in_partition(position, "sought"), position):
+        if has_step_beyond(self._index.in_partition(position, "sought"), position):
             return AnomalyCause.SOUGHT_PAST
-        stored = self._steps_of_record(record, "stored")
+        stored = self._index.of_record(record, "stored")
         if stored:
             since_s = max(since_s, stored[0].at_s)
-        resumed = _steps_between(self._steps_in_partition(position, "resumed"), since_s, until_s)
-        if any(_offset_of(step) < 0 for step in resumed):
+        resumed = steps_between(self._index.in_partition(position, "resumed"), since_s, until_s)
+        if any(offset_of(step) < 0 for step in resumed):
             return AnomalyCause.SKIPPED
         if not self._did_consumer_skip_record(record, position, until_s):
             return AnomalyCause.WRONG_OFFSET
@@ -339,33 +340,28 @@ class _AnomalyCauseFinder:
 
     def _has_restarted_without_reading_offsets(self, position: Position, until_s: float) -> bool:
         """Return True if a partition had a committed offset at a restart, and no process ever asked for it."""
-        restarts = _steps_between(self._by_kind["started"], 0, until_s)
-        if not restarts or self._steps_in_partition(position, "resumed"):
+        restarts = steps_between(self._index.by_kind["started"], 0, until_s)
+        if not restarts or self._index.in_partition(position, "resumed"):
             return False
-        return bool(_steps_between(self._steps_in_partition(position, "committed"), 0, restarts[-1].at_s))
-
-    def _process_start_time_of(self, step: RunStep) -> float:
-        """Return the start time of the process that made a step."""
-        starts = _steps_between(self._by_kind["started"], 0, step.at_s)
-        return starts[-1].at_s if starts else 0.0
+        return bool(steps_between(self._index.in_partition(position, "committed"), 0, restarts[-1].at_s))
 
     def _cause_of_loss(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why the offset after an unprocessed record was committed."""
         position = self._run.inputs[record]
-        since_s = self._process_start_time_of(commit)
-        received = _steps_between(self._steps_of_record(record, "received"), since_s, commit.at_s)
+        since_s = self._index.process_start_s(commit)
+        received = steps_between(self._index.of_record(record, "received"), since_s, commit.at_s)
         if not received:
             return self._cause_of_skip(record, position, since_s, commit.at_s)
-        if not self._steps_of_record(record, "sent") and any(
-            received[-1].at_s < step.at_s < commit.at_s and _offset_of(step) < 0
-            for step in self._steps_in_partition(position, "resumed")
+        if not self._index.of_record(record, "sent") and any(
+            received[-1].at_s < step.at_s < commit.at_s and offset_of(step) < 0
+            for step in self._index.in_partition(position, "resumed")
         ):
             return AnomalyCause.SKIPPED  # after a rebalance before the first commit
-        sent = _steps_between(self._steps_of_record(record, "sent"), 0, commit.at_s)
+        sent = steps_between(self._index.of_record(record, "sent"), 0, commit.at_s)
         answers = [self._answers[step.number] for step in sent if step.number in self._answers]
-        refused = [answer for answer in _steps_between(answers, 0, commit.at_s) if answer.kind == "refused"]
+        refused = [answer for answer in steps_between(answers, 0, commit.at_s) if answer.kind == "refused"]
         if any(answer.kind == "acknowledged" for answer in answers):
-            return self._run.vanished.get(record, AnomalyCause.RESULT_VANISHED)
+            return AnomalyCause.RESULT_ABORTED
         if self._is_shutdown_commit(commit) and (refused or not sent):
             return AnomalyCause.NOT_FLUSHED
         if refused and self._has_continued_after_rejected_write(refused[-1], commit):
@@ -382,7 +378,7 @@ class _AnomalyCauseFinder:
             return AnomalyCause.ERROR_SWALLOWED
         if rejected_writes[0].is_sequence_error:
             return AnomalyCause.SEQUENCE_GAP
-        if usage.transactional:
+        if self._index.is_transaction_committed(rejected_writes[-1]):
             return AnomalyCause.CLIENT_COMMITTED
         return AnomalyCause.ERROR_SWALLOWED
 
@@ -390,10 +386,10 @@ class _AnomalyCauseFinder:
         self, record: str, commit: RunStep, send_steps: Sequence[RunStep]
     ) -> AnomalyCause:
         """Return why the application committed before it had a response for the result."""
-        last = self._last_record_of_commit(commit)
-        if last != record and _steps_between(self._steps_of_record(last, "acknowledged"), 0, commit.at_s):
+        last = self._index.last_record_of_commit(commit)
+        if last != record and steps_between(self._index.of_record(last, "acknowledged"), 0, commit.at_s):
             return AnomalyCause.HIGHEST_OFFSET
-        end = self._process_exit_after(send_steps[-1]) if send_steps else None
+        end = self._index.exit_after(send_steps[-1]) if send_steps else None
         if end and end.kind == "stopped" and send_steps[-1].number not in self._answers:
             return AnomalyCause.NOT_FLUSHED
         if commit.automatic:
@@ -404,28 +400,24 @@ class _AnomalyCauseFinder:
         """Return True if the application committed because SIGTERM or an error ended it."""
         if commit.automatic or commit.ending:
             return commit.ending
-        end = self._process_exit_after(commit)
+        end = self._index.exit_after(commit)
         if end is None or end.kind != "stopped":
             return False
-        answers = _steps_between(self._answers.values(), self._process_start_time_of(commit), commit.at_s)
+        answers = steps_between(self._answers.values(), self._index.process_start_s(commit), commit.at_s)
         return any(answer.kind == "refused" and answer.text in end.text for answer in answers)
-
-    def _process_exit_after(self, step: RunStep) -> RunStep | None:
-        """Return the exit of the process that made a step, or None if it kept running."""
-        return next(iter(_steps_between(self._ended, step.at_s)), None)
 
     def _has_continued_after_rejected_write(self, refusal: RunStep, commit: RunStep) -> bool:
         """Return True if the application itself committed, or read on, after an error.
 
         A consumer with auto-commit commits when it is closed, even because of that error.
         """
-        read_on = _steps_between(self._by_kind["received"], refusal.at_s, commit.at_s)
+        read_on = steps_between(self._index.by_kind["received"], refusal.at_s, commit.at_s)
         return not commit.automatic or bool(read_on)
 
     def cause_of_duplicate(self, record: str) -> AnomalyCause:
         """Return why a record has too many results."""
-        received = self._steps_of_record(record, "received")
-        sent = self._steps_of_record(record, "sent")
+        received = self._index.of_record(record, "received")
+        sent = self._index.of_record(record, "sent")
         usage = self._run.usage
         if sent and len(self._run.outputs[record]) > len(sent):
             is_renumbered = usage.idempotent and not usage.sees_calls
@@ -439,19 +431,23 @@ class _AnomalyCauseFinder:
         position = self._run.inputs[record]
         for one, other in pairs:
             cause = self._cause_of_redelivery(position, one.at_s, other.at_s)
+            if cause in _MISSING_COMMITS and self._index.has_offsets_outside_transaction(record):
+                return AnomalyCause.OFFSETS_OUTSIDE
             if cause is AnomalyCause.READ_AGAIN and not usage.sees_calls:
                 # After a fault, joining the group again is only the way in which a client recovers.
                 if self._run.are_duplicates_unavoidable(episode.began_s, end_s):
                     continue
-                if _steps_between(self._by_kind["fault"], episode.began_s, end_s):
+                if steps_between(self._index.by_kind["fault"], episode.began_s, end_s):
                     return AnomalyCause.SENT_AGAIN
             if cause is not None:
                 return cause
         return AnomalyCause.READ_AGAIN
 
     def _was_passed_to_own_topic_before_any_result(self, record: str) -> bool:
-        """Return True if the first write for a record went to a topic that the application reads."""
-        first = next((step for step in self._by_record[record] if step.kind in ("sent", "forwarded")), None)
+        """Return True if the first successful write for a record went to a topic that the application reads."""
+        refused = {step.number for step in self._index.of_record(record, "refused")}
+        writes = (step for step in self._index.by_record[record] if step.kind in ("sent", "forwarded"))
+        first = next((step for step in writes if step.number not in refused), None)
         if first is None or first.kind != "forwarded":
             return False
         assert first.position is not None
@@ -459,24 +455,24 @@ class _AnomalyCauseFinder:
 
     def _cause_of_redelivery(self, position: Position, since_s: float, until_s: float) -> AnomalyCause | None:
         """Return why the consumer received the record at a position twice; None if unknown."""
-        commits = _steps_between(self._steps_in_partition(position, "committed"), 0, until_s)
-        is_committed = _has_step_beyond_position(commits, position)
-        resumed = _steps_between(self._steps_in_partition(position, "resumed"), since_s, until_s)
-        sought = _steps_between(self._steps_in_partition(position, "sought"), since_s, until_s)
-        if is_committed and any(_offset_of(step) <= position.offset for step in sought):
+        commits = steps_between(self._index.in_partition(position, "committed"), 0, until_s)
+        is_committed = has_step_beyond(commits, position)
+        resumed = steps_between(self._index.in_partition(position, "resumed"), since_s, until_s)
+        sought = steps_between(self._index.in_partition(position, "sought"), since_s, until_s)
+        if is_committed and any(offset_of(step) <= position.offset for step in sought):
             return AnomalyCause.SOUGHT_BACK
-        if resumed and _offset_of(resumed[-1]) > position.offset:
+        if resumed and offset_of(resumed[-1]) > position.offset:
             return AnomalyCause.SOUGHT_BACK
-        if ends := _steps_between(self._ended, since_s, until_s):
+        if ends := steps_between(self._index.exits, since_s, until_s):
             if self._has_restarted_without_reading_offsets(position, until_s):
                 return AnomalyCause.OFFSETS_UNREAD
-            if not self._steps_in_partition(position, "resumed") or (
-                is_committed and resumed and _offset_of(resumed[-1]) < 0
+            if not self._index.in_partition(position, "resumed") or (
+                is_committed and resumed and offset_of(resumed[-1]) < 0
             ):
                 return AnomalyCause.FROM_BEGINNING
-            last_commit = _steps_between(commits, 0, ends[-1].at_s)[-1:]
+            last_commit = steps_between(commits, 0, ends[-1].at_s)[-1:]
             is_new_process = until_s > ends[-1].at_s
-            if is_new_process and not resumed and _has_step_beyond_position(last_commit, position):
+            if is_new_process and not resumed and has_step_beyond(last_commit, position):
                 return AnomalyCause.SOUGHT_BACK  # the new process did not wait for its offset
             return self._cause_of_missing_commit(position, ends[0])
         if resumed and self._is_commit_off_by_one(position):
@@ -491,14 +487,14 @@ class _AnomalyCauseFinder:
         usage = self._run.usage
         if usage.ignores_copies:  # only its exit made it forget the record
             return AnomalyCause.COMMIT_LATE
-        if not (usage.sees_calls or usage.commits or self._by_kind["committed"]):
+        if not (usage.sees_calls or usage.commits or self._index.by_kind["committed"]):
             return AnomalyCause.FROM_BEGINNING
         if self._is_commit_off_by_one(position):
             return AnomalyCause.ONE_BEHIND
-        signals = _steps_between(self._by_kind["signalled"], self._process_start_time_of(end), end.at_s)
-        since_s = self._run.find_episode_causing_anomaly("repeated", self._record_at[position])[0].began_s
-        setbacks = [step for kind in ("failed", "refused", "disrupted") for step in self._by_kind[kind]]
-        is_stopped = end.clean and signals and not _steps_between(setbacks, since_s, end.at_s)
+        signals = steps_between(self._index.by_kind["signalled"], self._index.process_start_s(end), end.at_s)
+        since_s = self._run.find_episode_causing_anomaly("repeated", self._index.record_at[position])[0].began_s
+        setbacks = [step for kind in ("failed", "refused", "disrupted") for step in self._index.by_kind[kind]]
+        is_stopped = end.clean and signals and not steps_between(setbacks, since_s, end.at_s)
         return AnomalyCause.UNCOMMITTED_AT_STOP if is_stopped else AnomalyCause.COMMIT_LATE
 
     def _is_commit_off_by_one(self, position: Position) -> bool:
@@ -506,10 +502,10 @@ class _AnomalyCauseFinder:
         if self._run.usage.commits_next_offset:
             return False  # its last commits are only pending
         last = {source[:2]: source for source in sorted(self._run.inputs.values())}
-        committed = [step.position for step in self._by_kind["committed"]]
+        committed = [step.position for step in self._index.by_kind["committed"]]
         return position in committed and all(
-            [step.position for step in self._steps_in_partition(source, "committed")[-1:]] == [source]
-            and self._run.outputs.get(self._record_at[source])
+            [step.position for step in self._index.in_partition(source, "committed")[-1:]] == [source]
+            and self._run.outputs.get(self._index.record_at[source])
             for source in last.values()
         )
 
@@ -523,7 +519,7 @@ class _AnomalyCauseFinder:
             # The requests of a process may come from one thread for each partition.
             sender = None if self._run.usage.sees_calls else source[:2]
             first = next(iter(self._run.outputs.get(record, ())), None)
-            for step in self._steps_of_record(record, "acknowledged"):
+            for step in self._index.of_record(record, "acknowledged"):
                 if first is not None and step.position == first:
                     stored[first[:2], sender].append((step.number, first.offset, record))
                     break  # an idempotent retry is acknowledged with the same offset
@@ -531,20 +527,7 @@ class _AnomalyCauseFinder:
             lowest = None
             for _, offset, record in sorted(results, reverse=True):
                 if lowest is not None and offset > lowest:
-                    yield ApplicationAnomaly("reordered", record, AnomalyCause.OVERTAKEN)
+                    yield ApplicationAnomaly(
+                        "reordered", record, AnomalyCause.OVERTAKEN, facts=frozenset({Fact.STORED_LATER})
+                    )
                 lowest = offset if lowest is None else min(lowest, offset)
-
-
-def _offset_of(step: RunStep) -> int:
-    """Return the offset of a step that has one."""
-    assert step.position is not None
-    return step.position.offset
-
-
-def _steps_between(steps: Iterable[RunStep], since_s: float, until_s: float = inf) -> list[RunStep]:
-    return [step for step in steps if since_s <= step.at_s <= until_s]
-
-
-def _has_step_beyond_position(steps: Iterable[RunStep], position: Position) -> bool:
-    """Return True if any step has a higher offset than the position."""
-    return any(_offset_of(step) > position.offset for step in steps)

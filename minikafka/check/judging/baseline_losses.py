@@ -1,7 +1,8 @@
-"""Decides what a gap in the runs without faults means: a loss, a late result, or no verdict."""
+"""Decides what a gap or a loop in the runs without faults means: a finding, a late result, or no verdict."""
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Literal, TypeAlias
 
@@ -12,11 +13,13 @@ from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import Gap, RunGaps
 from minikafka.check.baselines.baseline_reading import SHARED_STATE
 from minikafka.check.check_impossible import CheckImpossible, ResultsVary
+from minikafka.check.check_options import CheckOptions
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
-from minikafka.check.judging.verdict import WITHOUT_FAULTS
+from minikafka.check.judging.verdict import WITHOUT_FAULTS, JudgedRun, Verdict, build_verdict
 from minikafka.check.observation.application_run import PlayedEpisode
 from minikafka.check.observation.observed_run import ObservedRun
+from minikafka.check.observation.results import LOGS
 from minikafka.harness.record_reader import InputRecord
 
 Repeat: TypeAlias = Callable[[Literal["paced", "burst"], Baseline], Awaitable[ObservedRun]]
@@ -34,13 +37,33 @@ _NOT_REPEATED = (
 )
 
 
-class LostWithoutFaults(Exception):
-    """The program loses records although no fault takes place."""
+class FailsWithoutFaults(Exception):
+    """The program loses or endlessly repeats records although no fault takes place."""
 
     def __init__(self, basis: str, findings: Sequence[Finding]) -> None:
         super().__init__(basis)
         self.basis = basis
         self.findings = findings
+
+    def verdict(self, options: CheckOptions) -> Verdict:
+        """Return the verdict of a check that ends here."""
+        run = JudgedRun(None, [], self.findings, WITHOUT_FAULTS)
+        missed = {"all faults": "the program fails even without them; check again when that is fixed"}
+        return dataclasses.replace(build_verdict(options, self.basis, [run], [], missed), runs=0)
+
+
+def refuse_endless_loop(run: ObservedRun, topics: list[str], name: str) -> None:
+    """End the check if a run without faults has ended in a loop.
+
+    Raises:
+        FailsWithoutFaults: it has.
+    """
+    if run.loop is None:
+        return
+    sinks = dict.fromkeys(result.sink for result in run.results if result.sink not in LOGS.values())
+    run = replace(run, episodes=[PlayedEpisode(WITHOUT_FAULTS, 0.0, output=run.output)])
+    findings = compare_run_with_baseline(run, Baseline(topics, list(sinks), usage=run.usage), name, 0)
+    raise FailsWithoutFaults("Without faults, the program never finishes its input", findings)
 
 
 async def settle_gaps(
@@ -54,7 +77,7 @@ async def settle_gaps(
         name: of the program, for the story.
 
     Raises:
-        LostWithoutFaults: the program loses records again, and only with one way of feeding it.
+        FailsWithoutFaults: the program loses records again, and only with one way of feeding it.
         ResultsVary: the gaps are not proof of a loss, but lateness does not explain them either.
     """
     if baseline.compare != "ids":
@@ -88,7 +111,7 @@ async def settle_gaps(
     if not findings:
         raise found.build_error()
     how = "one after the other" if are_paced == {True} else "at once"
-    raise LostWithoutFaults(
+    raise FailsWithoutFaults(
         f"Without faults, records that have a result in one run have none if they arrive {how}", findings
     )
 

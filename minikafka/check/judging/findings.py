@@ -8,7 +8,9 @@ from typing import Any
 from msgspec import Struct, to_builtins
 from msgspec.structs import replace
 
-from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.anomaly_cause import LOOPS, AnomalyCause
+from minikafka.check.cures import Setting
+from minikafka.check.evidence import Fact
 from minikafka.check.observation.application_run import CONFIRMING_KILL
 from minikafka.core.base.words import format_count, format_list
 
@@ -29,6 +31,8 @@ _RULES = {
     "reordered": "results keep their order",
     "stuck": "each record is processed in the end",
 }
+_IN_MOST_RUNS = (Fact.NO_OFFSET, Fact.PASSED_OVER)
+"""These facts hold for each new group that gets on, so they tell a reader nothing."""
 
 
 class TriedCure(Struct, frozen=True):
@@ -52,7 +56,7 @@ class Finding(Struct, frozen=True):
         seed: the seed of the run that the story comes from.
         story: the record's history as lines of text, oldest event first.
         cause: the cause of the anomaly. Its string value is a sentence.
-        cures: the suggested fixes.
+        cures: the suggested fixes; none if the cause is unknown.
         records: number of records with the anomaly, in all runs.
         seeds: the seeds of the runs with the anomaly, in order.
         tried: None if no setting of a client was found to prevent the anomaly.
@@ -66,6 +70,8 @@ class Finding(Struct, frozen=True):
         is_avoidable: False for a repeat that a fault forces on any at-least-once consumer.
         alternative_causes: other causes that the run cannot rule out.
         has_kept_running: True if one of the records was lost without a kill or another exit.
+        facts: what the run shows about the record, including the evidence of the cause.
+        settings: those that the application is known to have.
     """
 
     kind: str
@@ -86,6 +92,8 @@ class Finding(Struct, frozen=True):
     is_avoidable: bool = True
     alternative_causes: Sequence[AnomalyCause] = ()
     has_kept_running: bool = False
+    facts: Sequence[Fact] = ()
+    settings: Sequence[Setting] = ()
 
     @property
     def merge_key(self) -> tuple[str, str, bool]:
@@ -110,6 +118,8 @@ class Finding(Struct, frozen=True):
     @property
     def is_repeat(self) -> bool:
         """True if the finding comes from duplicate processing, which `--at-least-once` accepts."""
+        if self.cause in LOOPS.values():
+            return False  # no reader can make up for a program that never gets on
         return self.kind == "repeated" or self.cause is AnomalyCause.COUNTED_TWICE
 
     @property
@@ -125,7 +135,7 @@ class Finding(Struct, frozen=True):
         """Return the finding as it is printed with --json."""
         fields: dict[str, Any] = to_builtins(self)
         fields["rule"] = self.violated_rule
-        hidden = ["marks", "fatal_s", "output", "alternative_causes", "has_kept_running"]
+        hidden = ["marks", "fatal_s", "output", "alternative_causes", "has_kept_running", "facts", "settings"]
         if not self.episode:
             hidden += ["episode", "episodes", "faults", "is_avoidable", "rule"]
         return {key: value for key, value in fields.items() if key not in hidden}
@@ -185,6 +195,9 @@ def format_finding(finding: Finding, replay_command: str) -> str:
 def labelled_cause_and_fixes(finding: Finding, replay_command: str) -> Iterator[tuple[str, str]]:
     """Yield the cause, the cures and the command that repeats the run, each with its label."""
     yield "Why", finding.cause
+    seen = [fact for fact in finding.facts if fact not in _IN_MOST_RUNS]
+    if finding.cause is AnomalyCause.UNKNOWN and seen:
+        yield "Seen", "; ".join(seen)
     for number, cure in enumerate(finding.cures):
         yield "  or" if number else "Fix", cure
     if finding.tried is not None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.anomaly_cause import LOOPS, AnomalyCause
 from minikafka.check.judging.application_anomalies import ApplicationAnomaly
 from minikafka.check.observation.application_run import ApplicationRun, RunStep
 from minikafka.core.base.story import STORY_LINES_MAX, Story, format_timestamped_lines
@@ -35,6 +35,8 @@ _SENTENCES = {
     "stopped on request": "{name} ended",
     "started": "{name} started again",
     "aborted": "the transaction with {record} was aborted",
+    "transaction-committed": "{name} committed its transaction",
+    "transaction-aborted": "{name} aborted its transaction",
     "rebalanced": "{text}",
     "fault": "{text}",
     "event": "{text}",
@@ -71,9 +73,19 @@ def format_record_history(run: ApplicationRun, anomaly: ApplicationAnomaly, name
     steps = _add_fault_steps(_RecordStepSelector(run, anomaly).steps(), run)
     results = run.outputs.get(record, ())
     positions = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
-    ending = _ENDINGS[anomaly.name]
-    last_line = ending.format(record=record, name=name, count=len(results), positions=positions)
+    ending = _choose_ending(run, anomaly)
+    last_line = ending.format(
+        record=record, name=name, count=len(results), positions=positions, sink=run.sinks.get(record)
+    )
     return _format_steps_as_timeline(steps, [last_line], anomaly, name)
+
+
+def _choose_ending(run: ApplicationRun, anomaly: ApplicationAnomaly) -> str:
+    if anomaly.cause in LOOPS.values():
+        return "{record} came again and again, and was never committed"
+    if anomaly.name == "lost" and (run.outputs.get(anomaly.record) or run.other_writes.get(anomaly.record)):
+        return "{record} lacks a result in {sink}"
+    return _ENDINGS[anomaly.name]
 
 
 def _add_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Iterator, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE, AnomalyCause, suggest_fixes_for_cause
+from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE, LOOPS, AnomalyCause
 from minikafka.check.baselines.baseline import Baseline, subtract_results
+from minikafka.check.cures import Setting, fit_cures
+from minikafka.check.evidence import Fact
 from minikafka.check.input.input_records import find_record_ids
 from minikafka.check.judging.application_anomalies import ApplicationAnomaly, find_anomalies
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.record_story import format_record_history, format_run_history
-from minikafka.check.observation.application_run import ApplicationRun, Position, RunStep
-from minikafka.check.observation.observed_run import ObservedRun
+from minikafka.check.judging.step_index import OF_RESULT
+from minikafka.check.observation.application_run import ApplicationRun, KafkaUsage, Position, RunStep
+from minikafka.check.observation.observed_run import EndlessLoop, ObservedRun
 from minikafka.check.observation.result_fields import (
     KEY,
     are_all_totals_higher,
@@ -29,7 +33,6 @@ from minikafka.check.observation.results import AppResult, is_internal_topic
 EXAMPLES = 2
 MARKS_MAX = 1_500
 
-_OF_RESULT = ("sent", "acknowledged", "refused", "unconfirmed")
 _FATAL = {"lost": ("answered", 0), "repeated": ("sent", 1)}
 _FAULTS = ("signalled", "killed", "stopped", "rebalanced", "fault", "failed", "event", "disrupted")
 
@@ -40,7 +43,7 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
         number: baseline.record_ids_of(result) for number, result in run.sent.items() if result.sink in baseline.sinks
     }
     steps = [
-        step._replace(records=names.get(step.number, ())) if step.kind in _OF_RESULT else step for step in run.steps
+        step._replace(records=names.get(step.number, ())) if step.kind in OF_RESULT else step for step in run.steps
     ]
     stored = {result.position: result for result in run.results}
     for index, step in enumerate(steps):
@@ -54,6 +57,7 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
     dead_lettered = baseline.record_ids_in(baseline.dead_letters(run.results))
     outputs: dict[str, list[Position]] = {}
     expected: dict[str, int] = {}
+    sinks: dict[str, str] = {}
     for name in run.inputs:
         by_sink = by_record[name]
         counts = baseline.counts.get(name, {})
@@ -63,6 +67,8 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
         results = [result for candidate, in_sink in by_sink.items() if sink in (None, candidate) for result in in_sink]
         outputs[name] = [result.position for result in results]
         expected[name] = len(results) if sink is None else counts[sink][0]
+        sinks |= {name: sink} if sink else {}
+    writes = _WritesOfRecords(run, steps, baseline)
     return ApplicationRun(
         steps,
         run.inputs,
@@ -70,8 +76,68 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
         expected,
         frozenset(run.unseen),
         frozenset(run.aborted),
-        baseline.usage,
-        episodes=run.episodes,
+        _usage_including(run, baseline),
+        dict.fromkeys(filter(writes.has_vanished, run.inputs), AnomalyCause.RESULT_VANISHED),
+        run.episodes,
+        sinks,
+        {
+            name: writes.stored(name) if len(outputs[name]) < expected[name] else writes.outside(name, sink)
+            for name, sink in sinks.items()
+        },
+    )
+
+
+class _WritesOfRecords:
+    """Tells the writes of a record apart, because only some of its results may be missing or repeated."""
+
+    def __init__(self, run: ObservedRun, steps: Sequence[RunStep], baseline: Baseline) -> None:
+        self._run = run
+        self._lost = set(run.vanished)
+        self._owners = {result.position: baseline.record_ids_of(result) for result in run.results}
+        self._steps: dict[str, list[RunStep]] = defaultdict(list)
+        for step in steps:
+            for name in step.records if step.kind in OF_RESULT else ():
+                self._steps[name].append(step)
+
+    def _acknowledgements(self, record: str) -> Iterator[tuple[RunStep, bool]]:
+        """Yield each acknowledgement, and True if a consumer can read its result."""
+        for step in self._steps[record]:
+            if step.kind == "acknowledged" and step.position is not None:
+                yield step, record in self._owners.get(step.position, ())
+
+    def stored(self, record: str) -> set[int]:
+        """Return the numbers of the writes that have done their work."""
+        return {step.number for step, is_readable in self._acknowledgements(record) if is_readable}
+
+    def outside(self, record: str, sink: str) -> set[int]:
+        """Return the numbers of the writes to other sinks."""
+        return {step.number for step in self._steps[record] if self._run.sent[step.number].sink != sink}
+
+    def has_vanished(self, record: str) -> bool:
+        """Return True if the cluster lists an acknowledged result as lost."""
+        return any(
+            step.position in self._lost for step, is_readable in self._acknowledgements(record) if not is_readable
+        )
+
+
+def _usage_including(run: ObservedRun, baseline: Baseline) -> KafkaUsage:
+    """Return the baseline's usage with the settings of a run, in which a fault may have brought further clients in."""
+    usage = replace(baseline.usage, settings=dict(baseline.usage.settings))
+    for setting, is_used in run.usage.settings.items():
+        usage.note_setting(setting, is_used)
+    return usage
+
+
+def suggest_fixes(finding: Finding, baseline: Baseline) -> list[str]:
+    """Return the cures of a finding's cause that fit the application."""
+    counts = baseline.counts.get(finding.record, {})
+    return fit_cures(
+        finding.cause.cures,
+        baseline.usage.client,
+        has_topics=bool(baseline.output_topics),
+        in_use=finding.settings,
+        has_several_results=sum(least for least, _ in counts.values()) > 1 and not baseline.has_only_log_sinks,
+        is_avoidable=finding.is_avoidable,
     )
 
 
@@ -93,6 +159,8 @@ def compare_run_with_baseline(
     judge = _BaselineComparer(
         run, run_with_record_ids or assign_results_to_records(run, baseline), baseline, name, seed
     )
+    if run.loop is not None:  # it explains whatever else is missing or repeated
+        return [judge.finding_for_loop(run.loop)]
     merged: dict[object, Finding] = {}
     for finding in judge.compare_by_record_ids() if baseline.compare == "ids" else judge.compare_by_result_values():
         key = finding.episode, finding.merge_key
@@ -115,6 +183,12 @@ class _BaselineComparer:
     _name: str
     _seed: int
     _with_story: set[object] = field(default_factory=set)
+
+    def finding_for_loop(self, loop: EndlessLoop) -> Finding:
+        """Return the finding for the record at which the application has got stuck."""
+        facts = frozenset({Fact.LOOPING, Fact.DROPPED_OUT if loop.departure else Fact.STAYED_IN_GROUP})
+        kind = "repeated" if loop.has_repeats else "stuck"
+        return self._finding_for_record(ApplicationAnomaly(kind, loop.record, LOOPS[loop.departure], facts=facts))
 
     def compare_by_record_ids(self) -> Iterator[Finding]:
         """Yield the anomalies of records. If none is missing, yield wrong values too."""
@@ -197,23 +271,49 @@ class _BaselineComparer:
         if missing and run.inputs:
             yield from self._findings_for_differences(missing, [])
         elif missing:
-            yield self._finding_for_results_without_input_record(
-                "lost", self._cause_of_missing_results(missing), missing, "is missing"
-            )
+            yield self._finding_for_missing_results(missing)
         if copies:
-            yield self._finding_for_results_without_input_record(
-                "repeated", AnomalyCause.SENT_AGAIN, copies, "is repeated"
-            )
+            yield self._finding_for_copies(copies)
 
-    def _cause_of_missing_results(self, missing: Sequence[AppResult]) -> AnomalyCause:
-        """Return why a program without input lacks results."""
+    def _finding_for_missing_results(self, missing: Sequence[AppResult]) -> Finding:
+        """Return the finding for a program without input that lacks results."""
         run = self._run
         ignored = self._baseline.ignored
-        numbers = (step.number for step in run.steps if step.kind == "acknowledged")
-        acknowledged = {fingerprint(run.sent[number], ignored) for number in numbers}
-        if any(fingerprint(result, ignored) in acknowledged for result in missing):
-            return AnomalyCause.RESULT_VANISHED
-        return AnomalyCause.NOT_SENT_AGAIN
+        marks = {fingerprint(result, ignored) for result in missing}
+        answers = (step for step in run.steps if step.kind == "acknowledged")
+        stored = {(result.position, fingerprint(result, ignored)) for result in run.results}
+        gone = [
+            step.position
+            for step in answers
+            if (mark := fingerprint(run.sent[step.number], ignored)) in marks and (step.position, mark) not in stored
+        ]
+        is_listed = not set(run.vanished).isdisjoint(gone)
+        is_aborted = run.usage.transactional and any(s.kind in ("transaction-aborted", "killed") for s in run.steps)
+        shown = {
+            Fact.ACKNOWLEDGED: bool(gone),
+            Fact.UNACKNOWLEDGED: not gone or is_aborted,
+            Fact.LISTED_AS_LOST: is_listed,
+        }
+        cause = AnomalyCause.RESULT_VANISHED if is_listed else AnomalyCause.NOT_SENT_AGAIN
+        return self._finding_for_results_without_input_record("lost", cause, shown, missing)
+
+    def _finding_for_copies(self, copies: Sequence[AppResult]) -> Finding:
+        """Return the finding for repeated results that belong to no known input record."""
+        run = self._run
+        ignored = self._baseline.ignored
+        mark = fingerprint(copies[0], ignored)
+        sent, stored = (
+            Counter(fingerprint(each, ignored) for each in own)[mark] for own in (run.sent.values(), run.results)
+        )
+        is_retry = 0 < sent < stored
+        shown = {
+            Fact.STORED_MORE_THAN_SENT: is_retry,
+            Fact.MISNUMBERED: is_retry and run.usage.idempotent,
+            Fact.WRITTEN_AGAIN: not is_retry,
+        }
+        by_client = AnomalyCause.RENUMBERED if run.usage.idempotent else AnomalyCause.RETRY
+        cause = by_client if is_retry else AnomalyCause.SENT_AGAIN
+        return self._finding_for_results_without_input_record("repeated", cause, shown, copies)
 
     def _do_run_steps_confirm_anomaly(self, anomaly: ApplicationAnomaly) -> bool:
         """Return True if the steps confirm that a result without an id belongs to this record.
@@ -233,16 +333,20 @@ class _BaselineComparer:
     def _findings_for_differences(self, missing: Sequence[AppResult], extra: Sequence[AppResult]) -> Iterator[Finding]:
         """Yield the finding for the first unfinished record, or else for the values."""
         run = self._assigned
-        record = self._run.unreached
+        delivered = {name for step in run.steps if step.kind == "received" for name in step.records}
+        undelivered = (name for name, at in run.inputs.items() if at[:2] in self._baseline.usage.located)
+        record = self._run.unreached or next(
+            (n for n in undelivered if n not in delivered and n not in run.aborted), None
+        )
         ignored = self._baseline.ignored
         if missing and record and not are_all_totals_higher(missing, extra, ignored):
-            alone = ApplicationRun(run.steps, {record: run.inputs[record]}, {}, usage=run.usage)
+            alone = ApplicationRun(run.steps, {record: run.inputs[record]}, {}, usage=run.usage, episodes=run.episodes)
             yield from map(self._finding_for_record, find_anomalies(alone))
         elif missing or extra:
             yield self._finding_for_changed_values(missing, extra, ignored)
 
     def _finding_for_record(self, anomaly: ApplicationAnomaly) -> Finding:
-        finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, [], 1)
+        finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, anomaly.facts, [], 1)
         finding = replace(
             finding, alternative_causes=anomaly.alternative_causes, has_kept_running=anomaly.has_kept_running
         )
@@ -250,7 +354,7 @@ class _BaselineComparer:
             return finding
         self._with_story.add((finding.episode, finding.merge_key))
         story = format_record_history(self._assigned, anomaly, self._name)
-        marks = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, story, 1).marks
+        marks = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, anomaly.facts, story, 1).marks
         return replace(finding, story=story, marks=marks, fatal_s=self._anomaly_time_s(anomaly))
 
     def _anomaly_time_s(self, anomaly: ApplicationAnomaly) -> float | None:
@@ -266,7 +370,15 @@ class _BaselineComparer:
     ) -> Finding:
         """Return the finding for results whose values differ."""
         is_higher = are_all_totals_higher(missing, extra, ignored) or self._are_final_counts_too_high()
-        is_higher &= self._has_redelivery_or_resend()
+        shown = {
+            Fact.VALUES_DIFFER: True,
+            Fact.VALUES_HIGHER: is_higher,
+            Fact.WORK_REPEATED: self._has_redelivery_or_resend(),
+            Fact.WORK_INTERRUPTED: any(step.kind in (*_FAULTS, "refused") for step in self._assigned.steps)
+            or any(episode.has_failed_write for episode in self._assigned.episodes),
+            Fact.GONE_WITH_PROCESS: self._baseline.usage.in_memory,
+        }
+        is_higher &= shown[Fact.WORK_REPEATED]
         cause = AnomalyCause.COUNTED_TWICE if is_higher else AnomalyCause.STATE_LOST
         if self._baseline.usage.in_memory and not is_higher:
             cause = AnomalyCause.IN_MEMORY
@@ -281,7 +393,7 @@ class _BaselineComparer:
         first = (examples or instead)[0]
         names = find_record_ids(self._baseline.topics, first.text)
         about = names[0] if names else first.key or format_result(first)
-        return self._build_finding("different", about, cause, story, max(len(missing), len(extra)))
+        return self._build_finding("different", about, cause, _true_facts(shown), story, max(len(missing), len(extra)))
 
     def _are_final_counts_too_high(self) -> bool:
         """Return True if the results update keys, and the final values are higher than expected."""
@@ -304,34 +416,45 @@ class _BaselineComparer:
         return len(set(deliveries)) < len(deliveries) or any(s.kind in ("fault", "failed") for s in steps)
 
     def _finding_for_results_without_input_record(
-        self, anomaly: str, cause: AnomalyCause, results: Sequence[AppResult], verb: str
+        self, anomaly: str, cause: AnomalyCause, shown: Mapping[Fact, bool], results: Sequence[AppResult]
     ) -> Finding:
         """Return the finding for results that belong to no known input record."""
         first = results[0]
+        verb = "is missing" if anomaly == "lost" else "is repeated"
         story = format_run_history(self._assigned.steps, [f"{format_result(first)} {verb}"], self._name)
-        return self._build_finding(anomaly, first.key or format_result(first), cause, story, len(results))
+        return self._build_finding(
+            anomaly, first.key or format_result(first), cause, _true_facts(shown), story, len(results)
+        )
 
-    def _build_finding(self, anomaly: str, record: str, cause: AnomalyCause, story: list[str], count: int) -> Finding:
-        baseline = self._baseline
-        cures = suggest_fixes_for_cause(cause, baseline.usage.client, has_topics=bool(baseline.output_topics))
+    def _build_finding(
+        self, anomaly: str, record: str, cause: AnomalyCause, facts: Set[Fact], story: list[str], count: int
+    ) -> Finding:
+        usage = self._assigned.usage
         episode, end_s = self._assigned.find_episode_causing_anomaly(anomaly, record)
         steps = (
             step
             for step in self._assigned.steps
             if step.at_s <= end_s and (step.at_s >= episode.began_s or record in step.records)
         )
-        finding = Finding(anomaly, record, self._seed, story, cause, cures, count)
-        return replace(
+        finding = Finding(anomaly, record, self._seed, story, cause.if_shown_by(facts), (), count)
+        settings = {**usage.settings, Setting.FIXED_GROUP: bool(usage.groups)}
+        finding = replace(
             finding,
+            facts=[fact for fact in Fact if fact in facts],
+            settings=[setting for setting, is_used in settings.items() if is_used],
             episode=episode.name,
             faults=episode.faults,
             is_avoidable=not finding.is_repeat or self._is_duplicate_avoidable(finding),
             marks=_sample_steps_for_report_timeline(list(steps), record) if story else [],
             output=episode.output,
         )
+        return replace(finding, cures=suggest_fixes(finding, self._baseline))
 
     def _is_duplicate_avoidable(self, repeat: Finding) -> bool:
-        """Return True if no fault that took place excuses a repeat."""
+        """Return True if the application's design can prevent a repeat, or if no fault that took place excuses it."""
+        sink = self._assigned.sinks.get(repeat.record)
+        if set([sink] if sink else self._baseline.sinks) <= set(self._baseline.usage.transactional_topics):
+            return True
         episode, until_s = self._assigned.find_episode_causing_anomaly(repeat.kind, repeat.record)
         since_s = episode.began_s
         if repeat.kind == "repeated" and (sent := self._steps_of_record(repeat.record, "sent")):
@@ -347,6 +470,10 @@ class _BaselineComparer:
         record = repeat.record if is_of_record else ""
         is_excused = self._assigned.are_duplicates_unavoidable(since_s, until_s, record)
         return repeat.cause in ALWAYS_AVOIDABLE or not is_excused
+
+
+def _true_facts(shown: Mapping[Fact, bool]) -> set[Fact]:
+    return {fact for fact, holds in shown.items() if holds}
 
 
 def _sample_steps_for_report_timeline(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple, TypeAlias
 
 from msgspec import structs
 
+from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.judging.findings import Finding, format_finding, merge_findings, summarize_findings
 from minikafka.core.base.words import format_count, format_list
@@ -118,7 +119,7 @@ class Verdict:
 
     @property
     def coverage(self) -> str:
-        """The faults that took place, and those that did not."""
+        """A line with the faults that took place, and a list of those that did not."""
         return self._describe_coverage(is_brief=False)
 
     @property
@@ -131,7 +132,8 @@ class Verdict:
         """The result, with the option that would accept the findings if there is one."""
         if not self.findings:
             return "The check is incomplete." if self.interrupted else "The check passed."
-        if not all(finding.is_repeat for finding in self.findings):
+        # The option would only hide a mistake that no fault excuses.
+        if not all(finding.is_repeat and finding.cause not in ALWAYS_AVOIDABLE for finding in self.findings):
             return "The check failed."
         policy = "any" if any(f.is_avoidable for f in self.findings) else "unavoidable"
         return f"The check failed. If readers tolerate these repeats, use --repeats {policy}."
@@ -164,11 +166,8 @@ class Verdict:
         if is_brief and len(faults) > LISTED_FAULTS_MAX:
             faults = [f"{len(self.covered)} faults, which --json and --report list"]
         text = f"Covered: {'; '.join(faults) or 'no fault'}"
-        reasons: dict[str, list[str]] = {}
-        for name, why in self.not_covered.items():
-            reasons.setdefault(why, []).append(name)
-        missing = [f"{format_list(names)} ({why})" for why, names in reasons.items()]
-        return f"{text}. Not covered: {'; '.join(missing)}" if missing else text
+        missing = [f"- {name}: {why}" for name, why in self.not_covered.items()]
+        return "\n".join([text, "Not covered:", *missing]) if missing else text
 
     def replay_command(self, finding: Finding) -> str:
         """Return the command that repeats the episode or the run of a finding."""
@@ -183,9 +182,10 @@ class Verdict:
         """Return the verdict as the command prints it to a pipe. With `explain`, unavoidable repeats get stories too."""
         tells_all = explain or self.options.seed is not None or self.options.episode is not None
         stories = [self.story(f) for f in self.findings if f.is_avoidable or tells_all]
-        if lines := [f"{f.title}: {f.cause}" for f in self.findings if not (f.is_avoidable or tells_all)]:
-            lines.append("Only idempotent writes or transactions prevent such repeats.")
-            stories.append("\n".join(lines))
+        for finding in self.findings:
+            if not (finding.is_avoidable or tells_all):
+                fixes = [f"Fix: {cure}" for cure in finding.cures[:1]]
+                stories.append("\n".join([f"{finding.title}: {finding.cause}", *fixes]))
         ending = [f"Remark: {remark}" for remark in self.remarks]
         ending += [self.brief_coverage, *self.caveats, self.conclusion]
         opening = [*filter(None, [self.scope]), self.basis, self.summary]

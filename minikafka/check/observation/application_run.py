@@ -14,6 +14,7 @@ from typing import Literal, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.cures import Setting
 
 StepKind: TypeAlias = Literal[
     "stored",
@@ -34,6 +35,8 @@ StepKind: TypeAlias = Literal[
     "stopped",
     "started",
     "aborted",
+    "transaction-committed",
+    "transaction-aborted",
     "rebalanced",
     "fault",
     "failed",
@@ -80,6 +83,7 @@ class RunStep(NamedTuple):
             the application from committing its work. These five are described in `text`.
             `answered`: the program accepted the request with an input record. `saved`: at the end,
             the program's own database had the record, but the record had no result.
+            `transaction-committed`, `transaction-aborted`: a transaction of the application with results.
         records: names of the input records that the step is about.
         position: the position of the record or its result, or the committed offset.
         text: the broker, the error or the fault. For `received`, the broker that sent the record,
@@ -159,6 +163,8 @@ class KafkaUsage(Struct):
         keeps_files: True if it created files in `{dir}`.
         serves_requests: True if clients connected to a port of the program.
         load: the processor time of its processes, as a fraction of the run's time.
+        settings: True for a setting that all its clients have, and False if one lacks it. Other settings are unknown.
+        transactional_topics: the topics that it wrote to in transactions.
     """
 
     sees_calls: bool = True
@@ -192,6 +198,17 @@ class KafkaUsage(Struct):
     keeps_files: bool = False
     serves_requests: bool = False
     load: float = 0.0
+    settings: dict[Setting, bool] = {}
+    transactional_topics: list[str] = []
+
+    def note_setting(self, setting: Setting, is_used: bool) -> None:
+        """Note whether a request or a client of the application has a setting."""
+        self.settings[setting] = is_used and self.settings.get(setting, True)
+
+    def note_transactional_topic(self, topic: str) -> None:
+        """Note a topic to which the application writes in a transaction."""
+        if topic not in self.transactional_topics:
+            self.transactional_topics.append(topic)
 
 
 class PlayedEpisode(Struct):
@@ -240,8 +257,10 @@ class ApplicationRun:
         unseen: numbers of the results whose error the application never looked at.
         aborted: the input records of aborted transactions.
         usage: how the application used Kafka in the runs without faults.
-        vanished: why brokers lost the acknowledged result of a record, if it is known.
+        vanished: the records with an acknowledged result that the cluster lists as lost, and the reason.
         episodes: empty for a simulated run.
+        sinks: for a record with too few or too many results, the sink in which that is so.
+        other_writes: for such a record, the numbers of its writes that have no part in that.
     """
 
     steps: Sequence[RunStep]
@@ -253,6 +272,8 @@ class ApplicationRun:
     usage: KafkaUsage = field(default_factory=KafkaUsage)
     vanished: Mapping[str, AnomalyCause] = field(default_factory=dict)
     episodes: Sequence[PlayedEpisode] = ()
+    sinks: Mapping[str, str] = field(default_factory=dict)
+    other_writes: Mapping[str, Set[int]] = field(default_factory=dict)
 
     def find_episode_causing_anomaly(self, anomaly: str, record: str) -> tuple[PlayedEpisode, float]:
         """Return the episode that caused an anomaly of a record, and the time at which it ended.

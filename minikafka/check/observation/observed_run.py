@@ -8,6 +8,19 @@ from minikafka.check.observation.application_run import KafkaUsage, PlayedEpisod
 from minikafka.check.observation.results import AppResult
 
 
+class EndlessLoop(Struct, frozen=True):
+    """A record that the application got again and again, while it committed nothing.
+
+    Args:
+        departure: the summary's reason for which its consumer dropped out of the group; empty if it did not.
+        has_repeats: True if the record got more and more results.
+    """
+
+    record: str
+    departure: str
+    has_repeats: bool
+
+
 class ObservedRun(Struct):
     """One finished run.
 
@@ -30,6 +43,8 @@ class ObservedRun(Struct):
         output: the last lines that it wrote.
         dead_tasks: in a simulation, the exceptions of its tasks that no code has retrieved.
         outside_servers: the addresses outside of the simulation that it has tried to reach.
+        vanished: the offsets whose records the cluster lists as lost.
+        loop: the endless loop in which the run has ended, if any.
     """
 
     steps: list[RunStep]
@@ -50,3 +65,5 @@ class ObservedRun(Struct):
     output: list[str] = []
     dead_tasks: list[str] = []
     outside_servers: list[str] = []
+    vanished: list[Position] = []
+    loop: EndlessLoop | None = None

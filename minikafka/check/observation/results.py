@@ -16,6 +16,7 @@ from msgspec import Struct
 
 from minikafka.check.observation.application_run import Position
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.schema_registry.record_decoding import split_schema_id
@@ -85,6 +86,17 @@ class ResultSource(Protocol):
     async def read(self) -> Sequence[AppResult]:
         """Return all results that the source has now."""
         ...
+
+
+def list_vanished_offsets(cluster: AsyncCluster) -> list[Position]:
+    """Return the offsets of the acknowledged records that a cluster has lost."""
+    events = (loss.event for loss in brokers_of(cluster).losses.report().losses)
+    return [
+        Position(event.topic, event.partition, offset)
+        for event in events
+        if event.topic is not None and event.partition is not None
+        for offset in range(event.start_offset, event.end_offset)
+    ]
 
 
 def is_dead_letter_topic(topic: str) -> bool:

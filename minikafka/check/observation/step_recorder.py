@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from typing import Any, Literal
 from uuid import UUID
 
+from minikafka.check.cures import Setting
 from minikafka.check.observation.application_run import KafkaUsage, Position, RunStep, StepKind
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.observation.results import AppResult, ResultDecoder
@@ -19,7 +20,8 @@ from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 OFFSET_APIS = (ApiKey.OFFSET_COMMIT, ApiKey.OFFSET_FETCH, ApiKey.TXN_OFFSET_COMMIT, ApiKey.END_TXN)
-_OF_REQUESTS = ("received", "sent", "acknowledged", "refused", "committed", "fault", "began")
+_OF_TRANSACTIONS = ("transaction-committed", "transaction-aborted")
+_OF_REQUESTS = ("received", "sent", "acknowledged", "refused", "committed", "fault", "began", *_OF_TRANSACTIONS)
 
 
 def error_code(value: Any) -> int:
@@ -69,6 +71,7 @@ class StepRecorder:
         self._is_running = True
         self._last_end: int | None = None
         self._signalled = False
+        self._sent_before_transaction = 0
         self._resumed: set[tuple[str, int]] = set()
         self._commits_ending = self._ended_ending = self._ended_committing = False
         self.steps: list[RunStep] = []
@@ -192,6 +195,7 @@ class StepRecorder:
         self._signalled = self._commits_ending = False
         self._resumed.clear()
         self.committing = 0
+        self._sent_before_transaction = len(self.sent)
         self.add_step("started")
 
     def add_sigterm(self) -> None:
@@ -236,6 +240,8 @@ class StepRecorder:
         elif api != ApiKey.END_TXN:
             accepted = self.successfully_committed_offsets(request, response)
             positions = [position for position in accepted if self.is_input_topic(position.topic)]
+            if positions:
+                self.usage.note_setting(Setting.OFFSETS_IN_TRANSACTION, api == ApiKey.TXN_OFFSET_COMMIT)
             if api == ApiKey.TXN_OFFSET_COMMIT:
                 self._pending.setdefault((request.producer_id, request.producer_epoch), []).extend(positions)
             else:
@@ -244,8 +250,16 @@ class StepRecorder:
         elif error_code(response) == ErrorCode.NONE:
             self.usage.transactional = True
             pending = self._pending.pop((request.producer_id, request.producer_epoch), [])
+            self.add_transaction_end(is_committed=request.committed)
             if request.committed:
                 self._add_commit_steps(pending, automatic=False)
+
+    def add_transaction_end(self, *, is_committed: bool) -> None:
+        """Add the end of a transaction, unless it is one of the empty ones that an idle application may commit."""
+        has_results = len(self.sent) > self._sent_before_transaction
+        self._sent_before_transaction = len(self.sent)
+        if has_results:
+            self.add_step("transaction-committed" if is_committed else "transaction-aborted")
 
     def parse_offset_fetch_response(self, response: Any) -> Iterator[Position]:
         """Yield the offsets that a response to OffsetFetch has."""

@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_journal import RequestJournal
 from minikafka.check.check_options import RELEASE
+from minikafka.check.cures import Setting
 from minikafka.check.observation.application_run import KafkaUsage, Position
 from minikafka.check.observation.results import is_internal_topic
 from minikafka.check.observation.step_recorder import OFFSET_APIS, StepRecorder, error_code
@@ -24,7 +25,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.cluster.views.fetched_records import parse_complete_batches
 from minikafka.core.base.errors import RETRIABLE, ErrorCode
-from minikafka.core.records.batch import split_batches
+from minikafka.core.records.batch import Batch, split_batches
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.wire.codec import RequestHeader
 from minikafka.core.wire.fetch import FetchRequest, FetchResponse
@@ -41,6 +42,22 @@ DELIVERIES_MAX = 12
 SLOW_FETCH_MS = 1_000  # most clients wait for 500 ms, but kafka-go waits for 10 s
 _CLOUD_STREAM_HEADERS = frozenset({"contentType", "spring_json_header_types"})
 """Spring Cloud Stream adds these to each result. Its clients have the same names as any other in Java."""
+
+
+class _Write(NamedTuple):
+    """A record in a produce request.
+
+    Args:
+        sequence: the id, the epoch and the sequence number of an idempotent producer; otherwise None.
+    """
+
+    record: DecodedRecord
+    sequence: tuple[int, int, int] | None
+
+    def may_retry(self, earlier: _Write) -> bool:
+        """Return False if the application has sent an equal record anew, which only idempotence can show."""
+        is_same = self.sequence == earlier.sequence or self.record.timestamp_ms == earlier.record.timestamp_ms
+        return self.sequence is None or is_same
 
 
 class ClientRequestObserver(RequestJournal):
@@ -73,7 +90,7 @@ class ClientRequestObserver(RequestJournal):
         super().__init__()
         self._recorder = recorder
         self._broker = ""
-        self._unanswered: dict[tuple[object, ...], list[int]] = {}
+        self._unanswered: dict[tuple[object, ...], dict[int, _Write]] = {}
         self._resumed: dict[PartitionKey, int] = {}
         self._fetch_offsets: dict[PartitionKey, int] = {}
         # A consumer that has not found its topic may not look again for minutes. So the topic
@@ -81,6 +98,7 @@ class ClientRequestObserver(RequestJournal):
         self._awaited: set[str] = set()
         self._watching: list[ActiveFault] = []
         self._has_plain_producer = False
+        self._transactional_ids: set[str] = set()
         self._readers: Mapping[int, Callable[[Any, Any], None]] = {
             ApiKey.FETCH: self._on_fetch,
             ApiKey.LIST_OFFSETS: self._on_list_offsets,
@@ -90,7 +108,7 @@ class ClientRequestObserver(RequestJournal):
             ApiKey.JOIN_GROUP: self._on_group_join,
             ApiKey.CONSUMER_GROUP_HEARTBEAT: self._on_group_join,
             ApiKey.STREAMS_GROUP_HEARTBEAT: self._on_group_join,
-            ApiKey.INIT_PRODUCER_ID: self._track_longest_client_timeout,
+            ApiKey.INIT_PRODUCER_ID: self._on_init_producer_id,
         }
         self.connected_s: float | None = None
         self.active_s = 0.0
@@ -114,6 +132,7 @@ class ClientRequestObserver(RequestJournal):
     def reset_for_new_process(self, cluster: AsyncCluster, partitions: Iterable[PartitionKey]) -> None:
         """Prepare for a new process of the program, which is to fetch these partitions."""
         self._unanswered.clear()
+        self._transactional_ids.clear()
         self._resumed.clear()
         self.subscribed = {}
         self.fetched = {}
@@ -225,6 +244,12 @@ class ClientRequestObserver(RequestJournal):
             self._resumed.clear()
             self.mark_program_active()
 
+    def _on_init_producer_id(self, request: Any, response: Any) -> None:
+        self._track_longest_client_timeout(request, response)
+        # A new epoch aborts the open transaction without an EndTxn request.
+        if request.transactional_id in self._transactional_ids and error_code(response) == ErrorCode.NONE:
+            self._recorder.add_transaction_end(is_committed=False)
+
     def _on_heartbeat(self, _: Any, response: Any) -> None:
         if error_code(response) == ErrorCode.REBALANCE_IN_PROGRESS:
             self.rebalance_notices += 1
@@ -258,6 +283,8 @@ class ClientRequestObserver(RequestJournal):
                 replicas = next((len(assignment.broker_ids) for assignment in topic.assignments), None)
                 count = str(replicas or topic.replication_factor)
                 self._recorder.usage.created[topic.name] = {"replication.factor": count}
+                has_two = any((each.name, each.value) == ("min.insync.replicas", "2") for each in topic.configs)
+                self._recorder.usage.note_setting(Setting.TWO_IN_SYNC, has_two)
 
     # --- records -------------------------------------------------------------------------------
 
@@ -276,6 +303,9 @@ class ClientRequestObserver(RequestJournal):
             self.fetched[topic_partition[0]] = None
             recorder.note_fetched_topic(topic_partition[0])
             if recorder.is_input_topic(topic_partition[0]):
+                usage.note_setting(Setting.READ_COMMITTED, request.isolation_level == 1)
+                if topic_partition not in self.positions and self._resumed.get(topic_partition, 0) < 0:
+                    self._note_start_without_offset(Position(*topic_partition, offset))
                 usual = (0, input_start_offset(topic_partition[1]), self._resumed.get(topic_partition))
                 if topic_partition not in self.positions and offset not in usual:
                     recorder.add_step("began", position=Position(*topic_partition, offset))
@@ -289,6 +319,12 @@ class ClientRequestObserver(RequestJournal):
                     # The broker sends whole batches, and the client skips the earlier records.
                     first = max(batch.base_offset, self._fetch_offsets.get(topic_partition, 0))
                     self._record_fetched_offset_range(topic_partition, first, batch.last_offset)
+
+    def _note_start_without_offset(self, start: Position) -> None:
+        """Note where a group without an offset begins. In an empty partition, both ends are the same."""
+        offsets = [position.offset for position in self._recorder.inputs.values() if position[:2] == start[:2]]
+        if offsets:
+            self._recorder.usage.note_setting(Setting.EARLIEST, start.offset <= min(offsets))
 
     def _record_fetched_offset_range(self, partition: PartitionKey, first: int, last: int) -> None:
         recorder = self._recorder
@@ -324,38 +360,43 @@ class ClientRequestObserver(RequestJournal):
             recorder.note_written_topic(name)
             usage.awaits_acks &= request.acks != 0
             usage.waits_for_replicas &= request.acks == -1
+            usage.note_setting(Setting.ACKS_ALL, request.acks == -1)
+            if request.transactional_id:
+                self._transactional_ids.add(request.transactional_id)
+                usage.note_transactional_topic(name)
             if is_internal_topic(name):
                 self.mark_program_active()
             for partition in topic.partitions:
                 batches = parse_complete_batches(partition.records)
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
                 usage.idempotent = not self._has_plain_producer
-                records = [record for batch in batches for record in decode_records(batch)]
-                if records and _CLOUD_STREAM_HEADERS.issubset(key for key, _ in records[0].headers):
+                usage.note_setting(Setting.IDEMPOTENCE, usage.idempotent)
+                writes = [write for batch in batches for write in _writes_in(batch)]
+                if writes and _CLOUD_STREAM_HEADERS.issubset(key for key, _ in writes[0].record.headers):
                     self._note_client("spring-cloud-stream")
-                self._record_sent_results(name, records, answers.get((name, partition.index)))
+                self._record_sent_results(name, writes, answers.get((name, partition.index)))
             if any(fault.rule.drop and fault.rule.after for fault in faults):
                 recorder.add_step("fault", text=f"the response of a produce request to {name} was lost")
 
-    def _record_sent_results(
-        self, topic: str, records: Sequence[DecodedRecord], answer: ProducePartitionResult | None
-    ) -> None:
+    def _record_sent_results(self, topic: str, writes: Sequence[_Write], answer: ProducePartitionResult | None) -> None:
         """Add the results for one partition, and the response to them.
 
-        A result that is equal to an unanswered one is its retry.
+        A result that is equal to an unanswered one is its retry, unless the request shows otherwise.
         """
         recorder = self._recorder
         numbers = []
         is_new = False
-        for record in records:
-            waiting = self._unanswered.get((topic, record.key, record.value))
-            is_new |= not waiting
-            numbers.append(waiting.pop(0) if waiting else recorder.add_sent_result(topic, record))
+        for write in writes:
+            waiting = self._unanswered.get((topic, write.record.key, write.record.value), {})
+            retried = next((number for number, earlier in waiting.items() if write.may_retry(earlier)), 0)
+            waiting.pop(retried, None)
+            is_new |= not retried
+            numbers.append(retried or recorder.add_sent_result(topic, write.record))
         code = None if answer is None else ErrorCode(answer.error_code)
         is_open = code is None or code in RETRIABLE
-        for index, (number, record) in enumerate(zip(numbers, records, strict=True)):
+        for index, (number, write) in enumerate(zip(numbers, writes, strict=True)):
             if is_open:
-                self._unanswered.setdefault((topic, record.key, record.value), []).append(number)
+                self._unanswered.setdefault((topic, write.record.key, write.record.value), {})[number] = write
             elif answer is not None and code == ErrorCode.NONE:
                 position = Position(topic, answer.index, answer.base_offset + index)
                 recorder.add_step("acknowledged", (), position, self._broker, number)
@@ -363,6 +404,12 @@ class ClientRequestObserver(RequestJournal):
                 recorder.add_step("refused", text=code.name, number=number)
         if is_open and is_new and code is not None:
             recorder.add_step("fault", text=f"{self._broker} answered {code.name}, which producers retry")
+
+
+def _writes_in(batch: Batch) -> Iterator[_Write]:
+    for index, record in enumerate(decode_records(batch)):
+        sequence = batch.producer_id, batch.producer_epoch, batch.base_sequence + index
+        yield _Write(record, sequence if batch.producer_id >= 0 else None)
 
 
 def start_recording_requests(

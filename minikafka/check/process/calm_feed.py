@@ -104,7 +104,9 @@ async def _write_extra_records_while_program_keeps_up(run: ProgramRun, portion: 
     end_s = run.clock.now() + LONG_S
 
     def unfinished_records() -> set[str]:
-        return set(run.feed.latest) - baseline.record_ids_in(baseline.select_results_to_compare(run.results.results))
+        results = run.results.results
+        finished = [*baseline.select_results_to_compare(results), *baseline.dead_letters(results)]
+        return set(run.feed.latest) - baseline.record_ids_in(finished)
 
     while True:
         await run.wait_until(lambda: not unfinished_records() or run.is_idle or run.has_idle_timeout_expired())

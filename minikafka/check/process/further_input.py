@@ -69,5 +69,5 @@ def extend_baseline_with_extra_records(
         counts[name] = {sink: (len(own), len(own)) for sink, own in by_record[0][name].items()}
         results += [result for own in by_record[0][name].values() for result in own]
     forwarded = (r for r in runs[0].results if r.sink in baseline.intermediate_topics)
-    detours = baseline.detours and baseline.record_ids_in(forwarded)
+    detours = baseline.detours and baseline.record_ids_in(forwarded) & baseline.record_ids_in(results)
     return replace(baseline, counts=counts, results=results, detours=detours)

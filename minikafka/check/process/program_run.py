@@ -10,7 +10,8 @@ from collections.abc import Callable, Sequence
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.check.input.input_records import CheckInput, find_record_ids
 from minikafka.check.observation.application_run import KafkaUsage, PlayedEpisode, Position, RunStep
-from minikafka.check.observation.observed_run import ObservedRun
+from minikafka.check.observation.loop_watch import LoopWatch
+from minikafka.check.observation.observed_run import EndlessLoop, ObservedRun
 from minikafka.check.observation.results import (
     LOGS,
     STDERR,
@@ -21,6 +22,7 @@ from minikafka.check.observation.results import (
     ResultSource,
     TopicResults,
     is_internal_topic,
+    list_vanished_offsets,
 )
 from minikafka.check.process.broker_view import start_recording_requests
 from minikafka.check.process.keyed_rows import KeptRows, KeyedFeed
@@ -56,7 +58,7 @@ class ProgramRun:
     """One run of a program. A player feeds it and causes its faults, and the run keeps it running.
 
     Attributes:
-        has_given_up: True if the program has ended, and is not started again.
+        has_given_up: True if the program has ended and is not started again, or is in an endless loop.
         before: the results that existed before the first input record.
         owners: the record after which each result appeared, if that is known.
         episode: the one that is being played; None in a run without faults.
@@ -77,13 +79,14 @@ class ProgramRun:
         self._partitions = check_input.partitions
         self.supervisor = ProgramSupervisor(context, recorder, self.view, self._partitions, self._on_output_line)
         self.clock = self.supervisor.clock
+        self._loop_watch = LoopWatch(self.cluster, recorder, self.clock.now)
+        self._loop: EndlessLoop | None = None
         self._sqlite = SqliteSink(context.values["dir"])
         values = [record.value or b"" for record in check_input.records]
         self._logs = {1: LogResults(STDOUT, values), 2: LogResults(STDERR, values)}
         self._decoder = ResultDecoder(context.registry)
         self.receiver = None if options.receiver_port is None else HttpReceiver(recorder)
-        command = options.results_command
-        self._command = None if command is None else CommandResults(context, command)
+        self._command = None if (command := options.results_command) is None else CommandResults(context, command)
         self._rows: ResultSource | None = self._command
         self.feed = self._create_feed(records, len(check_input.records))
         self.results = RunResults(
@@ -303,8 +306,10 @@ class ProgramRun:
         run.sinks = sinks
         run.output = self.supervisor.recent_output_lines()
         run.unreached = self.progress.first_unfinished_record()
-        run.is_unsure = self.progress.may_missing_results_still_arrive
+        run.is_unsure = self.progress.may_missing_results_still_arrive and self._loop is None
         run.errors = self.error_line_count
+        run.vanished = list_vanished_offsets(self.cluster)
+        run.loop = self._loop
         return run
 
     async def close(self) -> None:
@@ -347,7 +352,13 @@ class ProgramRun:
         progress = self.progress
         context = self.context
         has_progressed = progress.track_progress(self._committed_count)
-        if self.clock.now() <= self._start_limit_s + self._limit_s and not self._has_timed_out():
+        is_overdue = self.clock.now() > self._start_limit_s + self._limit_s or self._has_timed_out()
+        # During an episode, a fault may be what makes the program try again.
+        is_stuck = self._loop_watch.seconds_without_progress > progress.unfinished_work_timeout_s
+        if is_stuck and (is_overdue or not self.results.may_be_blocked) and self._loop is None:
+            self._loop = self._loop_watch.find_loop(self.results.results)
+            self.has_given_up |= self._loop is not None
+        if self._loop is not None or not is_overdue:
             return
         is_hopeless = progress.has_stalled and (
             self.episode is None or progress.stalled_s > self._limit_s + context.start_timeout_s

@@ -20,9 +20,11 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import FAULTS, OF_SIMULATION, PARTITIONS, CheckOptions
 from minikafka.check.input.input_records import CheckInput, build_input_records, load_input_sources
 from minikafka.check.input.input_schemas import encode_input_with_schemas, find_array_inputs
+from minikafka.check.judging.baseline_losses import FailsWithoutFaults, refuse_endless_loop
 from minikafka.check.judging.findings import Finding, RunOutcome, TriedCure
 from minikafka.check.judging.verdict import Drive, JudgedRun, Progress, Verdict, build_verdict
 from minikafka.check.observation.observed_run import ObservedRun
+from minikafka.check.simulated.application_loading import application_display_name
 from minikafka.check.simulated.obstacles import describe_obstacles, exit_reasons, refuse_for_obstacles
 from minikafka.core.base.extras import install_instruction
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM
@@ -108,12 +110,16 @@ class ApplicationCheck:
             return replace(
                 verdict, findings=[self._attach_settings_that_prevent_finding(finding) for finding in verdict.findings]
             )
+        except FailsWithoutFaults as failure:
+            return failure.verdict(options)
         except (JobRefused, WorkerFailed) as error:
             raise CheckImpossible(str(error)) from error
 
     def _measure_baseline(self, given: CheckInput) -> Baseline:
         calm = self._run_without_faults("run_application", [0, 1], ObservedRun)
         self._obstacles = {text: "without faults" for run in calm for text in describe_obstacles(run)}
+        for run in calm:
+            refuse_endless_loop(run, list(given.topics), application_display_name(self._options.application or ""))
         try:
             baseline = derive_baseline(self._options, list(given.topics), calm)
             refuse_gaps(baseline, calm, given.records)

@@ -11,12 +11,13 @@ from contextlib import contextmanager
 from functools import partial, wraps
 from types import SimpleNamespace
 from typing import Any, NamedTuple
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 from aiokafka.producer.message_accumulator import BatchBuilder
 
+from minikafka.check.cures import Setting
 from minikafka.check.observation.application_run import Position
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.check.simulated.result_topics import limit_replicas_to_broker_count, new_topic_durability_settings
@@ -81,6 +82,7 @@ class ClientCallInterceptor:
         self.membership: Membership | None = None
         self._futures: dict[int, Any] = {}
         self._batches: WeakKeyDictionary[BatchBuilder, list[SimpleNamespace]] = WeakKeyDictionary()
+        self._transactional_producers: WeakSet[AIOKafkaProducer] = WeakSet()
         self.leaders: dict[tuple[str, int], int] = {}
         self.session_s = 0.0
         self.consumers: list[AIOKafkaConsumer] = []
@@ -131,8 +133,14 @@ class ClientCallInterceptor:
         options |= self._setting_overrides(producer=False)
         original(client, *topics, **options)
         self.consumers.append(client)
+        usage = self._recorder.usage
+        usage.note_setting(Setting.READ_COMMITTED, options.get("isolation_level") == "read_committed")
+        usage.note_setting(Setting.EARLIEST, options.get("auto_offset_reset") == "earliest")
+        usage.note_setting(Setting.MANUAL_COMMITS, not options.get("enable_auto_commit", True))
         if options.get("group_id") is None:
             return
+        if options["group_id"] not in usage.groups:
+            usage.groups.append(options["group_id"])
         self._recorder.commits_automatically = options.get("enable_auto_commit", True)
         self.session_s = max(self.session_s, options.get("session_timeout_ms", 0) / 1000)
         shared = ("group_id", "partition_assignment_strategy")
@@ -188,8 +196,13 @@ class ClientCallInterceptor:
         options |= self._setting_overrides(producer=True)
         original(client, **options)
         idempotent = options.get("enable_idempotence") or options.get("transactional_id")
+        usage = self._recorder.usage
         if not idempotent and options.get("acks") not in ("all", -1):
-            self._recorder.usage.waits_for_replicas = False
+            usage.waits_for_replicas = False
+        usage.note_setting(Setting.ACKS_ALL, usage.waits_for_replicas)
+        usage.note_setting(Setting.IDEMPOTENCE, bool(idempotent))
+        if options.get("transactional_id"):
+            self._transactional_producers.add(client)
 
     async def _intercept_send(
         self,
@@ -204,7 +217,7 @@ class ClientCallInterceptor:
         **options: Any,
     ) -> Any:
         future = await original(client, topic, value, key, partition, timestamp_ms, headers, **options)
-        self._record_sent(topic, [SimpleNamespace(key=key, value=value, headers=headers or ())], future)
+        self._record_sent(client, topic, [SimpleNamespace(key=key, value=value, headers=headers or ())], future)
         return future
 
     def _intercept_append(self, original: Any, batch: BatchBuilder, **fields: Any) -> Any:
@@ -218,12 +231,14 @@ class ClientCallInterceptor:
         self, original: Any, client: Any, batch: BatchBuilder, topic: str, **options: Any
     ) -> Any:
         future = await original(client, batch, topic, **options)
-        self._record_sent(topic, self._batches.get(batch, []), future)
+        self._record_sent(client, topic, self._batches.get(batch, []), future)
         return future
 
-    def _record_sent(self, topic: str, records: list[SimpleNamespace], future: Any) -> None:
+    def _record_sent(self, client: Any, topic: str, records: list[SimpleNamespace], future: Any) -> None:
         """Add the results of one call. `future` gets the offset of the first."""
         self._recorder.note_written_topic(topic)
+        if client in self._transactional_producers:
+            self._recorder.usage.note_transactional_topic(topic)
         for index, record in enumerate(records):
             number = self._recorder.add_sent_result(topic, record)
             self._futures[number] = future
@@ -249,5 +264,8 @@ class ClientCallInterceptor:
     ) -> Any:
         topics = list(new_topics)
         self._recorder.usage.created |= {topic.name: new_topic_durability_settings(topic) for topic in topics}
+        for topic in topics:
+            has_two = new_topic_durability_settings(topic).get("min.insync.replicas") == "2"
+            self._recorder.usage.note_setting(Setting.TWO_IN_SYNC, has_two)
         fitted = [limit_replicas_to_broker_count(topic, self._brokers) for topic in topics]
         return await original(client, fitted, *args, **options)

@@ -14,8 +14,9 @@ from minikafka.check.input.input_records import find_record_ids
 from minikafka.check.judging.findings import RunOutcome
 from minikafka.check.judging.run_findings import assign_results_to_records, compare_run_with_baseline
 from minikafka.check.observation.application_run import ApplicationRun
-from minikafka.check.observation.observed_run import ObservedRun
-from minikafka.check.observation.results import AppResult
+from minikafka.check.observation.loop_watch import LoopWatch
+from minikafka.check.observation.observed_run import EndlessLoop, ObservedRun
+from minikafka.check.observation.results import AppResult, list_vanished_offsets
 from minikafka.check.simulated.application_faults import ApplicationFaults
 from minikafka.check.simulated.application_feed import ApplicationFeed
 from minikafka.check.simulated.application_loading import (
@@ -53,6 +54,8 @@ TRANSACTIONS = 0.5
 """The fraction of the runs with transactional input, if the application uses transactions."""
 ENDS_MAX = 5
 """An application that ends this often without faults is in a crash loop."""
+LOOP_S = 60.0
+"""Virtual seconds without a commit after which an application that repeats a record is in an endless loop."""
 FAILED_STARTS_MAX = 60
 """After a fault, a run ends if the application exits this often in a row without doing anything."""
 
@@ -65,6 +68,8 @@ class _Trial(ABC):
         self._simulation = application.simulation
         self._recorder = application.recorder
         self._feed = feed
+        self._watch = LoopWatch(self._simulation.cluster, self._recorder, self._recorder.now)
+        self._loop: EndlessLoop | None = None
 
     @abstractmethod
     def _unfinished_records(self, results: Sequence[AppResult]) -> list[str]:
@@ -78,11 +83,14 @@ class _Trial(ABC):
         steps = self._recorder.steps
         unfinished: list[str] = []
         read_at = -1
-        while True:
+        while self._loop is None:
             if read_at != len(steps):
                 read_at = len(steps)
                 self._raise_if_no_start_succeeds()
-                unfinished = self._unfinished_records(await self._application.read_results())
+                results = await self._application.read_results()
+                unfinished = self._unfinished_records(results)
+                if self._watch.seconds_without_progress > LOOP_S:
+                    self._loop = self._watch.find_loop(results)
             if (left_s := self._seconds_until_idle(has_unfinished_records=bool(unfinished))) <= 0:
                 return
             await asyncio.sleep(min(left_s, SETTLE_S) + 0.001)
@@ -119,7 +127,7 @@ class _Trial(ABC):
         recorder = self._recorder
         given = self._application.input
         unfinished = self._unfinished_records(await self._application.read_results())
-        if not all(recorder.is_committed(recorder.inputs[name]) for name in unfinished):
+        if self._loop is None and not all(recorder.is_committed(recorder.inputs[name]) for name in unfinished):
             filler = given.spare[: min(len(given.records), EXTRA_RECORDS_MAX)]
             await self._feed.write_input_records(filler, check_results=False)
             await self._wait_until_idle()
@@ -158,12 +166,13 @@ class TrialWithoutFaults(_Trial):
             recorder.usage.step_s = max((b.at_s - a.at_s for a, b in pairwise(recorder.steps)), default=0.0)
             if self._record_ids_in(await application.read_results()):
                 await self._fill_open_batch()
-                if self._is_in_order:
+                if self._is_in_order and self._loop is None:
                     before_copies = await application.read_results()
                     recorder.usage.ignores_copies = await self._ignores_copies(before_copies)
         results = await application.read_final_results()
         run = await application.observe(results if before_copies is None else before_copies, before)
         run.owners = owners
+        run.loop = self._loop
         return run
 
     async def _write_record_by_record(self) -> list[tuple[str, AppResult]]:
@@ -253,6 +262,8 @@ class TrialWithFaults(_Trial):
             before = await application.wait_until_ready()
             faults = await self._write_input_with_faults(process)
         observed = await application.observe(await application.read_final_results(), before)
+        observed.vanished = list_vanished_offsets(self._simulation.cluster)
+        observed.loop = self._loop
         run = self._with_steps_of_brokers(assign_results_to_records(observed, self._baseline))
         name = application_display_name(self._options.application or "")
         return RunOutcome(

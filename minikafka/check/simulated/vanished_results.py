@@ -41,12 +41,13 @@ def find_loss_causes(
 
 
 def _find_lost_acknowledged_results(run: ApplicationRun) -> Iterator[tuple[RunStep, Position]]:
-    """Yield the acknowledgements of results that no consumer can read, and their positions."""
+    """Yield the acknowledgements of results that the cluster lists as lost, and their positions."""
     for step in run.steps:
         if (
             step.kind == "acknowledged"
             and step.position is not None
             and not any(step.position in run.outputs.get(name, ()) for name in step.records)
+            and any(name in run.vanished and step.number not in run.other_writes.get(name, ()) for name in step.records)
         ):
             yield step, step.position
 

@@ -15,10 +15,13 @@ from minikafka.core.base.words import format_count, format_list
 
 ROWS_MAX = 23
 """The next prompt takes the last of 24 rows."""
-_SCOPE_REMARK = re.compile(
-    r"^the values of .* are not compared: |\[(no-id|other-topic|varying-order)\]$| was down for "
+_WITHOUT_ACTION = re.compile(
+    r"^(in a run with .*)?the values (of .* are not compared: (?!.*; add --)|in .* cannot be decoded)|\[varying-order\]$| was down for "
+    r"|^without faults, the application wrote .* dead letters? to "
 )
-"""The remarks that only limit what a pass means. Any other may report a harm, or cast doubt on a finding."""
+"""The remarks that name nothing for the user to do. A screen only counts them."""
+_SCOPE_REMARK = re.compile(r"\[(no-id|other-topic)\]$")
+"""The remarks that only say how to check more. Any other may report a harm, or cast doubt on a finding."""
 _FAULT_STEPS = ("killed", "stopped", "signalled", "rebalanced", "fault", "failed", "refused", "disrupted")
 
 
@@ -91,7 +94,7 @@ class _Screen(NamedTuple):
             [verdict.headline, verdict.summary, *([verdict.basis] if has_context else [])],
             list(self._worst_finding()),
             list(self._other_findings()),
-            [*self._remarks(), *([self._coverage()] if has_context else []), *verdict.caveats, *self._hint()],
+            [*self._remarks(), *(self._coverage().split("\n") if has_context else []), *verdict.caveats, *self._hint()],
         ]
         separator = [""] if self.detail.has_empty_lines else []
         return [line for lines in filter(None, paragraphs) for line in (*separator, *lines)][len(separator) :]
@@ -124,7 +127,7 @@ class _Screen(NamedTuple):
                 yield f"Also {summarize_findings([finding], unit=None)}: {finding.cause}"
 
     def _shown_remarks(self) -> list[str]:
-        remarks = self.verdict.remarks
+        remarks = (remark for remark in self.verdict.remarks if not _WITHOUT_ACTION.search(remark))
         return [remark for remark in remarks if self.detail.has_scope_remarks or not _SCOPE_REMARK.search(remark)]
 
     def _remarks(self) -> Iterator[str]:
@@ -154,7 +157,7 @@ class _Screen(NamedTuple):
         hidden_remarks = len(self.verdict.remarks) - len(self._shown_remarks())
         is_hidden = {
             "all findings in full": len(findings) > 1 or (findings and not self.detail.has_all_cures),
-            format_count(hidden_remarks, "more remark"): hidden_remarks,
+            format_count(hidden_remarks, "more remark" if self._shown_remarks() else "remark"): hidden_remarks,
             "the coverage": not self.detail.lists_faults or (findings and not self.detail.has_context),
         }
         hidden = [name for name, is_true in is_hidden.items() if is_true]

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import ast
-import re
 from functools import partial
 
 import pytest
 
-from minikafka.check.anomaly_cause import AnomalyCause, suggest_fixes_for_cause
+from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.judging.application_anomalies import find_anomalies
 from minikafka.check.observation.application_run import (
     ONE_INSTANCE_ENDED,
@@ -51,7 +49,7 @@ def cause(steps: list[RunStep], usage: KafkaUsage, outputs: dict[str, list[Posit
             of_process(),
             AnomalyCause.ERROR_SWALLOWED,
         ),
-        ([RECEIVED, SENT, COMMITTED, STORED], of_process(), AnomalyCause.RESULT_VANISHED),
+        ([RECEIVED, SENT, COMMITTED, STORED], of_process(), AnomalyCause.UNKNOWN),
     ],
 )
 def test_cause_of_a_loss_is_inferred_from_what_the_brokers_saw(
@@ -76,94 +74,6 @@ def test_cause_of_a_duplicate_result_depends_on_idempotence(idempotent: bool, ex
     outputs = {"order-1": [RESULT, OTHER]}
     usage = of_process(idempotent=idempotent)
     assert cause([RECEIVED, SENT, STORED, COMMITTED], usage, outputs) is expected
-
-
-def test_transactions_are_suggested_only_if_results_go_to_topics() -> None:
-    """Kafka's transactions do not cover other effects."""
-    assert len(suggest_fixes_for_cause(AnomalyCause.COMMIT_LATE, "", has_topics=True)) == 2
-    assert suggest_fixes_for_cause(AnomalyCause.COMMIT_LATE, "", has_topics=False) == [
-        "let readers of the result ignore repeated keys"
-    ]
-
-
-KAFKA_GO = "worker@host (github.com/segmentio/kafka-go)"
-WITHOUT_UPGRADE = r"^(?!.*upgrade).*(enable_idempotence|isolation_level)"
-
-
-@pytest.mark.parametrize(
-    ("client", "words"),
-    [
-        ("kafka-python-2.2.0", "set enable_auto_commit=False,"),
-        ("aiokafka-0.12", "set enable_auto_commit=False,"),
-        ("confluent-kafka-python", "set enable.auto.commit=false,"),
-        ("confluent-kafka-python", "commit(message): a bare commit()"),
-        ("apache-kafka-java", "new DefaultErrorHandler("),
-        ("apache-kafka-java", "without Spring, commit only after"),
-        ("apache-kafka-java spring-cloud-stream", "producer.sync=true"),
-        ("kafka-python-2.0.1", "upgrade to the latest kafka-python"),
-        ("kgo", "CommitRecords"),
-        ("confluent-kafka-go", "set enable.auto.commit=false,"),
-        ("kafkajs", "await each write"),
-        (KAFKA_GO, "use FetchMessage"),
-        ("sarama", "MarkMessage"),
-        ("kgo", "kgo.DisableAutoCommit()"),
-    ],
-)
-@pytest.mark.parametrize("name", ["COMMITTED_EARLY", "COMMITTED_ON_CLOSE", "UNDETERMINED"])
-def test_first_cure_of_an_early_commit_is_that_of_the_client_library(name: str, client: str, words: str) -> None:
-    """The names of confluent-kafka contain those of kafka-python and kafka-go."""
-    assert words in suggest_fixes_for_cause(AnomalyCause[name], client, has_topics=True)[0]
-
-
-@pytest.mark.parametrize(
-    ("client", "lacks"),
-    [
-        (KAFKA_GO, r"[a-z]=|group\.id|idempot.*true|transaction, and read|kafka\.ReadCommitted"),
-        ("apache-kafka-java consumer-anonymous.5f1c-2", r"group\.id|DefaultErrorHandler"),
-        ("confluent-kafka-go", r"commit\(message"),
-        ("kafkajs", r"[a-z]=|group\.id"),
-        ("sarama", r"[a-z]=|group\.id"),
-        ("kgo", r"[a-z]=|group\.id"),
-        ("aiokafka-0.12", r"(enable|auto|isolation|group)\."),
-        ("sarama", r"^(?!.*WaitForAll).*Idempotent"),
-        ("kgo", r"^(?!.*ConsumeStartOffset).*ConsumeResetOffset|^(?!.*AllISRAcks).*Idempotent"),
-        ("kafka-python-2.0.2", WITHOUT_UPGRADE),
-        ("kafka-python-2.2.3", WITHOUT_UPGRADE),  # also the fork kafka-python-ng
-        ("kafka-python-producer-1", WITHOUT_UPGRADE),
-        ("kafka-python kafka-python-producer-1", "upgrade"),
-        ("kafka-python kafka-python-2.2.15", "upgrade"),
-    ],
-)
-@pytest.mark.parametrize("has_topics", [False, True])
-def test_each_cause_has_a_cure_and_none_names_a_setting_that_the_client_lacks(client, lacks, has_topics) -> None:
-    for each in AnomalyCause:
-        cures = suggest_fixes_for_cause(each, client, has_topics=has_topics)
-        assert cures
-        assert not [cure for cure in cures if re.search(lacks, re.sub(r"(min|unclean)\.\S+", "", cure))]
-
-
-@pytest.mark.parametrize("client", ["aiokafka-0.12", "kafka-python"])
-def test_keyword_arguments_in_cures_are_python_literals(client: str) -> None:
-    cures = " ".join(cure for each in AnomalyCause for cure in suggest_fixes_for_cause(each, client, has_topics=True))
-    settings = re.findall(r"(?<![\w.])(\w+)=([\w\"]+)", cures)
-    assert {name: ast.literal_eval(value) for name, value in settings} == {
-        "acks": "all",
-        "auto_offset_reset": "earliest",
-        "enable_auto_commit": False,
-        "enable_idempotence": True,
-        "isolation_level": "read_committed",
-    }
-
-
-def test_delivery_reports_are_named_only_if_results_go_to_topics() -> None:
-    for has_topics in (False, True):
-        cure, _ = suggest_fixes_for_cause(AnomalyCause.ERROR_SWALLOWED, "confluent-kafka-python", has_topics=has_topics)
-        assert ("delivery report" in cure) == has_topics
-
-
-def test_consumer_that_skips_records_is_never_told_to_start_at_the_beginning_without_a_group() -> None:
-    """It would then repeat the whole topic at each restart."""
-    assert all("as a group" in cure for cure in suggest_fixes_for_cause(AnomalyCause.SKIPPED, "", has_topics=True))
 
 
 @pytest.mark.parametrize(

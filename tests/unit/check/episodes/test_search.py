@@ -9,6 +9,7 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.loss_causes import LossCauses
 from minikafka.check.episodes.search import RERUNS_WITHOUT_KILL_MAX, EpisodeSearch
+from minikafka.check.evidence import Fact
 from minikafka.check.input.input_records import build_input_records
 from minikafka.check.judging.findings import Finding, merge_findings
 from minikafka.check.judging.verdict import Progress
@@ -54,6 +55,7 @@ async def search_with(
                 anomaly = "stuck" if cause is AnomalyCause.NOT_REACHED else "lost"
                 alternatives = [AnomalyCause.DROPPED] if episode.event == "rebalance" and cause in EARLY_COMMITS else []
                 details = {"episode": episode.name, "alternative_causes": alternatives}
+                details["facts"] = [Fact.DELIVERED, Fact.COMMITTED, Fact.UNACKNOWLEDGED, Fact.WRITE_FAILED]
                 is_killed = episode.event in ("kill", "stop") or CONFIRMING_KILL in report.faults
                 details["has_kept_running"] = keeps_running and not is_killed
                 return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], **details)]
@@ -68,7 +70,7 @@ async def test_record_loss_is_reported_at_once_and_scenarios_that_extend_the_fai
     names = ["error-middle", "error-middle+rebalance", "hold-last", "refuse"]
     search, log = await search_with(names, loses={"error-middle": AnomalyCause.ERROR_SWALLOWED})
     assert log == [["error-middle"], "Lost: order-1 (error-middle)", ["hold-last", "refuse"]]
-    assert "after a loss" in search.not_covered["a rebalance"]
+    assert "a simpler episode has failed" in search.not_covered["a rebalance"]
 
 
 async def test_generated_episode_without_a_verdict_is_no_pass():

@@ -55,7 +55,7 @@ COMMITTED = ("committed", 1)
         ([("resumed", -1), ("stored", "order-1"), COMMITTED], AnomalyCause.WRONG_OFFSET),
         ([RECEIVED, SENT, COMMITTED, ("stopped", None)], AnomalyCause.NOT_FLUSHED),
         ([RECEIVED, SENT, ("unconfirmed", "order-1"), COMMITTED], AnomalyCause.NOT_ACKNOWLEDGED),
-        ([RECEIVED, SENT, ("acknowledged", "order-1"), COMMITTED], AnomalyCause.RESULT_VANISHED),
+        ([RECEIVED, SENT, ("acknowledged", "order-1"), COMMITTED], AnomalyCause.UNKNOWN),
         (
             [RECEIVED, ("received", "order-2"), ("acknowledged", "order-2"), ("committed", 2)],
             AnomalyCause.HIGHEST_OFFSET,

@@ -11,7 +11,7 @@ from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import derive_baseline
 from minikafka.check.check_impossible import CheckImpossible, ResultsVary
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.judging.baseline_losses import LostWithoutFaults, settle_gaps
+from minikafka.check.judging.baseline_losses import FailsWithoutFaults, settle_gaps
 from minikafka.check.judging.verdict import WITHOUT_FAULTS, JudgedRun, build_verdict
 from minikafka.check.observation.application_run import KafkaUsage, Position, RunStep
 from minikafka.check.observation.observed_run import ObservedRun
@@ -66,20 +66,20 @@ async def settle(first, *bursts, again=None, given=None, options=OPTIONS):
     ],
 )
 async def test_gap_that_recurs_with_one_way_of_feeding_is_a_loss(first, burst, record, how):
-    with pytest.raises(LostWithoutFaults, match=how) as raised:
+    with pytest.raises(FailsWithoutFaults, match=how) as raised:
         await settle(first, burst)
     assert [(finding.kind, finding.record) for finding in raised.value.findings] == [("lost", record)]
 
 
 async def test_loss_among_the_further_records_is_found():
     fewer, more = (run(range(kept), count=100) for kept in (95, 100))
-    with pytest.raises(LostWithoutFaults) as raised:
+    with pytest.raises(FailsWithoutFaults) as raised:
         await settle(run(ALL), fewer, more, again=(run(ALL), fewer))
     assert raised.value.findings[0].records == 5
 
 
 async def test_verdict_of_a_loss_without_faults_repeats_the_whole_check():
-    with pytest.raises(LostWithoutFaults) as raised:
+    with pytest.raises(FailsWithoutFaults) as raised:
         await settle(run(ALL), run(ALL - {49}))
     judged = JudgedRun(None, [], raised.value.findings, WITHOUT_FAULTS)
     text = build_verdict(OPTIONS, raised.value.basis, [judged], [], {}).text()
@@ -110,7 +110,7 @@ async def test_row_of_a_key_may_come_from_either_partition_but_not_from_an_earli
         is None
     )
     latest, stale = run([], rows=range(4, 50)), run([], rows=[3, *range(4, 49)])
-    with pytest.raises(LostWithoutFaults) as raised:
+    with pytest.raises(FailsWithoutFaults) as raised:
         await settle(latest, stale, given=records(46), options=options)
     assert raised.value.findings[0].record == "order-49"
 

@@ -95,7 +95,8 @@ def test_loss_caused_by_the_client_library_is_not_blamed_on_the_application(
 ) -> None:
     calm = run(INPUTS, KILLED)
     calm.usage.transactional = transactional
-    steps = [*RECEIVED, RunStep(2, "sent", number=1), RunStep(2, "refused", text=error, number=1), COMMITTED]
+    steps = [*RECEIVED, RunStep(2, "sent", number=1), RunStep(2, "refused", text=error, number=1)]
+    steps += [RunStep(2.5, "transaction-committed")] * transactional + [COMMITTED]
     assert judged(run(list(INPUTS)[:3], steps, sent={1: calm.results[3]}), calm) == [("lost", "order-3", cause)]
 
 

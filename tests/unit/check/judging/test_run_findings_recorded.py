@@ -54,6 +54,7 @@ def test_record_that_vanished_from_a_retry_topic_was_lost_by_the_brokers() -> No
     calm, faulty = recorded_runs("retry-topic")
     calm.usage.waits_for_replicas = False
     baseline = derive_baseline(options_of("retry-topic"), ["orders"], [calm])
+    faulty.vanished = [each.position for each in faulty.results if each.sink == "orders-retry"]
     faulty.results = [each for each in faulty.results if each.sink != "orders-retry"]
     (finding,) = compare_run_with_baseline(faulty, baseline, "worker", 0)
     assert finding.cause == AnomalyCause.RESULT_VANISHED.sentence

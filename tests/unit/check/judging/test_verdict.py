@@ -25,7 +25,9 @@ def test_report_starts_with_the_fault_free_run_and_ends_with_the_outcome() -> No
         "2 runs in 0 s: nothing lost, nothing repeated",
         "",
         "Remark: a remark",
-        "Covered: a kill after a commit and before a fetch. Not covered: SIGTERM (a reason)",
+        "Covered: a kill after a commit and before a fetch",
+        "Not covered:",
+        "- SIGTERM: a reason",
         "A mistake that depends on timing can escape this check.",
         "The check passed.",
     ]

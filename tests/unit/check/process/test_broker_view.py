@@ -151,7 +151,7 @@ def test_records_before_the_fetch_offset_are_not_counted_as_delivered() -> None:
     batch = build_batch([DecodedRecord(n, 0, None, b"order", ()) for n in range(3)])
     part = SimpleNamespace(index=0, fetch_offset=2, batches=[batch])
     topics = [SimpleNamespace(name="orders", partitions=[part])]
-    fetch = SimpleNamespace(topics=topics, min_bytes=1)
+    fetch = SimpleNamespace(topics=topics, min_bytes=1, isolation_level=0)
     answer(view, ApiKey.FETCH, fetch, fetch, ())
     assert list(view.received) == [Position("orders", 0, 2)]
     assert kinds(steps).count("received") == 1

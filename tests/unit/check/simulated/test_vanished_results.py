@@ -16,6 +16,7 @@ from minikafka.sim.stories.cluster_recorder import ClusterStep, build_fault_step
 
 INVOICES = TopicPartition("invoices", 0)
 ACKNOWLEDGED = RunStep(2.0, "acknowledged", ("order-1",), Position("invoices", 0, 4), number=1)
+LISTED = {"order-1": AnomalyCause.RESULT_VANISHED}
 CLUSTER = [
     ClusterStep(0.5, "elected", 2, INVOICES, epoch=0),
     ClusterStep(1.9, "stored", 2, INVOICES, start=4, end=5),
@@ -28,7 +29,7 @@ CLUSTER = [
 
 def test_explanation_of_a_lost_result_shows_the_leader_crash_and_the_next_election() -> None:
     committed = RunStep(2.1, "committed")
-    steps = merge_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}), CLUSTER)
+    steps = merge_broker_steps(ApplicationRun([ACKNOWLEDGED, committed], {}, {}, vanished=LISTED), CLUSTER)
     assert steps[:2] == [ACKNOWLEDGED, committed]
     assert [(step.at_s, step.text) for step in steps[2:]] == [
         (3.0, "broker 2 lost power"),
@@ -40,7 +41,7 @@ def test_explanation_of_a_lost_result_shows_the_leader_crash_and_the_next_electi
 def test_event_history_omits_broker_events_if_the_acknowledged_result_was_not_lost() -> None:
     """A consumer can read it."""
     results = {"order-1": [Position("invoices", 0, 4)]}
-    run = ApplicationRun([ACKNOWLEDGED], {}, results)
+    run = ApplicationRun([ACKNOWLEDGED], {}, results, vanished=LISTED)
     assert merge_broker_steps(run, CLUSTER) == [ACKNOWLEDGED]
 
 
@@ -71,12 +72,14 @@ def test_cause_of_a_lost_acknowledged_result_depends_on_acks_and_replication(
     offsets = {"topic": "invoices", "partition": 0, "start_offset": 4, "end_offset": 5, "count": 1}
     loss = RecordsLost(reason=reason, broker=3, previous=2, leader_epoch=1, setting=None, **offsets)
     steps = [led(0.5, 2, *isr), acknowledged(acks)]
-    found = find_loss_causes(ApplicationRun([ACKNOWLEDGED], {}, {}), steps, [loss], {"invoices": in_sync_min})
+    found = find_loss_causes(
+        ApplicationRun([ACKNOWLEDGED], {}, {}, vanished=LISTED), steps, [loss], {"invoices": in_sync_min}
+    )
     assert found == {"order-1": cause}
 
 
 def test_explanation_of_a_loss_names_the_last_in_sync_replica() -> None:
     """The reader sees why no other broker had the result."""
     alone = ClusterStep(2.5, "isr", 2, INVOICES, isr=(2,))
-    steps = merge_broker_steps(ApplicationRun([ACKNOWLEDGED], {}, {}), sorted([*CLUSTER, alone]))
+    steps = merge_broker_steps(ApplicationRun([ACKNOWLEDGED], {}, {}, vanished=LISTED), sorted([*CLUSTER, alone]))
     assert steps[1].text == "broker 2 lost power while only it was in sync with invoices-0"

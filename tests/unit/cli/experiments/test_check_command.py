@@ -43,11 +43,13 @@ def test_finding_is_printed_with_its_replay_command(capsys: pytest.CaptureFixtur
         "  or: another",
         "Again: minikafka check shop:main --topic orders:2 --output invoices --seed 1",
         "",
-        (
-            "Covered: a kill. Not covered: SIGTERM, a lost response, a refused result and another member of the group "
-            "(no run drew it); a leader that loses power (no run needed it, because the application's producers wait "
-            "for all replicas)"
-        ),
+        "Covered: a kill",
+        "Not covered:",
+        "- SIGTERM: no run drew it",
+        "- a lost response: no run drew it",
+        "- a refused result: no run drew it",
+        "- another member of the group: no run drew it",
+        "- a leader that loses power: no run needed it, because the application's producers wait for all replicas",
         "The check failed.",
     ]
 

@@ -19,6 +19,7 @@ BAD_RECORD = (
 )
 IGNORED = "the values of created_at are not compared: they differ between the runs without faults [varying]"
 STEPS = {2: "worker got an error", 9: "worker committed offset 8", 13: "worker was killed"}
+CAUSES = [cause for cause in AnomalyCause if cause.cures]
 KINDS = ["lost", "different", "repeated", "reordered", "stuck"]
 
 
@@ -36,7 +37,7 @@ def rows_of(verdict: Verdict, width: int = 80) -> list[str]:
 @pytest.mark.parametrize("command_length", [10, 200, 3000])
 @pytest.mark.parametrize("count", [1, 4, 20])
 def test_failed_check_fits_and_keeps_each_harm_and_each_doubt(count: int, command_length: int) -> None:
-    findings = [finding(KINDS[n % len(KINDS)], cause) for n, cause in enumerate(list(AnomalyCause)[:count])]
+    findings = [finding(KINDS[n % len(KINDS)], cause) for n, cause in enumerate(CAUSES[:count])]
     options = CheckOptions(program=("worker", "x" * command_length))
     rows = rows_of(Verdict(options, "Without faults, all is well", 9, findings, remarks=[IGNORED, BAD_RECORD, LATE]))
     text = " ".join(" ".join(rows).split())
@@ -58,7 +59,7 @@ def test_failed_check_fits_and_keeps_each_harm_and_each_doubt(count: int, comman
 
 @pytest.mark.parametrize("count", range(2, 9))
 def test_cause_is_shown_whole_or_not_at_all(count: int) -> None:
-    findings = [finding("lost", cause) for cause in list(AnomalyCause)[:count]]
+    findings = [finding("lost", cause) for cause in CAUSES[:count]]
     text = " ".join(" ".join(rows_of(Verdict(CheckOptions(program=("worker",)), "", 9, findings))).split())
     shown = [each.cause for each in findings if each.cause[:40] in text]
     assert all(cause in text for cause in shown)
@@ -78,5 +79,21 @@ def test_pass_with_many_remarks_counts_those_that_only_limit_its_scope() -> None
 
 
 def test_screen_has_no_hint_if_it_shows_everything() -> None:
-    verdict = Verdict(CheckOptions(), "Without faults, all is well", 9, remarks=[IGNORED])
+    verdict = Verdict(CheckOptions(), "Without faults, all is well", 9, remarks=[LATE])
     assert sorted(fit_verdict_to_screen(verdict, 80)) == sorted(verdict.text().split("\n"))
+
+
+@pytest.mark.parametrize(
+    "remark",
+    [
+        IGNORED,
+        "in a run with more dead letters than without faults, the values of id are not compared: why [dead-letter]",
+        "without faults, the application wrote 4 dead letters to parked",
+        "invoices was down for 7.0 s; the program may lose records in a longer outage",
+        "the order of the results varies even without faults, and is not judged [varying-order]",
+    ],
+)
+def test_remark_without_an_action_is_only_counted_even_if_there_is_room(remark: str) -> None:
+    verdict = Verdict(CheckOptions(), "Without faults, all is well", 9, remarks=[remark])
+    assert [row for row in rows_of(verdict) if "emark" in row] == ["Add --explain for 1 remark."]
+    assert remark in verdict.text()
