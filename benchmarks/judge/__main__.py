@@ -23,6 +23,7 @@ from typing import Any
 
 from benchmarks.judge.design import Design
 from benchmarks.judge.generator import design_of
+from benchmarks.judge.practices import objection_to
 from benchmarks.judge.servers import Servers, running_servers, store_options
 from benchmarks.judge.truth import mistakes_of, outcome_of, true_causes
 from minikafka.check.anomaly_cause import AnomalyCause
@@ -30,7 +31,7 @@ from minikafka.check.anomaly_cause import AnomalyCause
 ROOT = Path(__file__).parents[2]
 INPUT = '{"id": "{id}", "customer": "customer-{n%7}", "cents": {n}}'
 FOUND_SHARE_MIN = 0.95
-FALSE_CAUSE_SHARE_MAX = 0.02
+UNKNOWN_SHARE_MAX = 0.15
 
 _CAUSE_NAMES = {cause.sentence: cause.name for cause in AnomalyCause}
 
@@ -41,7 +42,9 @@ def check_arguments(design: Design, servers: Servers) -> list[str]:
     options += ["--env", "RUN={run}", *store_options(design, servers)]
     options += ["--at-least-once"] * (design.repeats == "accepted")
     options += ["--dead-letters", "parked"] * (design.errors == "dead-letter")
-    options += ["--env", "INSTANCE={instance}"] * (design.commit == "transaction")
+    options += ["--dead-letters", "declined"] * (design.declines != "none")
+    options += ["--repeats", "unavoidable"] * (design.repeats == "unavoidable")
+    options += ["--env", "INSTANCE={instance}"] * design.has_transactions
     program = [sys.executable, "-m", "benchmarks.judge.service"]
     if design.client == "kafkajs":
         options += ["--env", f"NODE_PATH={ROOT / 'build' / 'node' / 'node_modules'}"]
@@ -98,7 +101,7 @@ def brief(line: Mapping[str, Any]) -> str:
 
 
 def report(lines: Sequence[Mapping[str, Any]]) -> bool:
-    """Print the outcomes; return True if enough mistakes were named, and all right services passed."""
+    """Print the outcomes; return True if the verdicts, the causes and the fixes are all good enough."""
     wrong = Counter(line["outcome"] for line in lines if line["mistakes"])
     right = Counter(line["outcome"] for line in lines if not line["mistakes"])
     for name, counts in (("wrong", wrong), ("right", right)):
@@ -107,8 +110,17 @@ def report(lines: Sequence[Mapping[str, Any]]) -> bool:
     for line in lines:
         if line["outcome"] not in ("found", "passed"):
             print(brief(line))
+    findings = [(line, finding) for line in lines for finding in line["verdict"].get("findings", ())]
+    unknown = sum(finding["cause"] == AnomalyCause.UNKNOWN for _, finding in findings)
+    useless = [
+        f"{line['number']:3} a fix {objection}: {fix}"
+        for line, finding in findings
+        for fix in finding["cures"]
+        if (objection := objection_to(fix, Design(**line["design"])))
+    ]
+    print(*useless, f"{len(findings)} findings: {unknown} without a cause, {len(useless)} useless fixes", sep="\n")
     is_keen = wrong["found"] + wrong["partly"] >= FOUND_SHARE_MIN * wrong.total()
-    is_exact = wrong["partly"] + wrong["misnamed"] <= FALSE_CAUSE_SHARE_MAX * wrong.total()
+    is_exact = not (wrong["partly"] or wrong["misnamed"] or useless) and unknown <= UNKNOWN_SHARE_MAX * len(findings)
     return is_keen and is_exact and right["passed"] == right.total()
 
 

@@ -14,6 +14,8 @@ from benchmarks.judge.design import Design
 Offsets: TypeAlias = Mapping[tuple[str, int], int]
 GROUP = "billing"
 POLL_MS = 100
+POLL_INTERVAL_S = 6
+"""The `max.poll.interval.ms` of a service that is too slow for it."""
 
 
 class Order(NamedTuple):
@@ -81,15 +83,17 @@ class Confluent(Client):
 
         self._library = confluent_kafka
         settings = {k.replace("_", "."): v for k, v in _consumer_arguments(design).items()}
+        if design.speed == "stuck":
+            settings |= dict.fromkeys(("session.timeout.ms", "max.poll.interval.ms"), POLL_INTERVAL_S * 1000)
         self._consumer: Any = confluent_kafka.Consumer(settings)
         self._consumer.subscribe(_topics(design), **({} if design.expiry == "rejoins" else {"on_lost": self._on_lost}))
         settings = {k.replace("_", "."): v for k, v in _producer_arguments(design).items()}
         settings |= {"enable.idempotence": design.acks == "all", "max.in.flight": 1}
-        if design.commit == "transaction":
+        if design.has_transactions:
             settings["transactional.id"] = f"{GROUP}-{os.environ['INSTANCE']}"
         if _produces(design):
             self.producer = confluent_kafka.Producer(settings)
-        if design.commit == "transaction":
+        if design.has_transactions:
             self.producer.init_transactions()
 
     def _on_lost(self, *_: object) -> None:
@@ -127,6 +131,14 @@ class Confluent(Client):
         finally:
             watchdog.cancel()
         self.producer.commit_transaction()
+
+    def abort_transaction(self, *, goes_back: bool) -> None:
+        """Abort the open transaction, and perhaps seek to the committed offsets."""
+        self.producer.abort_transaction(10)
+        if goes_back:
+            for each in self._consumer.committed(self._consumer.assignment(), 10):
+                each.offset = each.offset if each.offset >= 0 else self._library.OFFSET_BEGINNING
+                self._consumer.seek(each)
 
     def send(self, topic: str, value: bytes) -> None:
         """See `Client`."""

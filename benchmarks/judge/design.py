@@ -14,7 +14,10 @@ class Design(NamedTuple):
     Args:
         commit: `after` the results are written, or `before`; both also without waiting for the
             response (`-async`). `timer` commits the finished orders every two seconds. `auto` is
-            the client's auto-commit. `transaction` commits the offset together with the result.
+            the client's auto-commit. `transaction` commits the offset together with the result,
+            and `after-transaction` only after the transaction of the result. `between` commits after the first of
+            two results.
+        results: an order has `one` result, or two: in `two-topics`, or in `one-topic`.
         write: `upsert` is idempotent, and `append` is not. `latest` keeps one row for each
             customer, with the last order. `function` appends with `SELECT pay(...)`.
         reads: the service reads from its database `after` each write, or not at all (`none`).
@@ -32,9 +35,12 @@ class Design(NamedTuple):
             (`rewind-at-start`). `background` retries in a thread and goes on. `ignore-replies` drops
             the order if the server answers with an error, and ends if the connection fails. `ignore-commit`
             drops it only if COMMIT fails. `print` and `print-retry` are `ignore` and `retry` for a service that
-            prints nothing but the message of the error.
+            prints nothing but the message of the error. `reroute` sends the order to the retry topic. `abort` aborts
+            the transaction and goes back to the committed offsets, and `abort-only` does not go back.
         retry_topic: every fifth order takes a detour through a second topic. The consumer of that
             topic works like the first (`careful`), `commits-first` or `ignores-errors`.
+        declines: with `dead-letters`, every tenth order fails in the retry topic, too, and becomes a dead letter
+            after three attempts.
         state: `remembers` skips the ids that the process has seen. `marks-first` stores the id
             before the result, and skips known ids. `running-total` adds a total from memory to each
             result. `counter` adds to a total in the database, and `guarded-counter` stores the id
@@ -44,20 +50,24 @@ class Design(NamedTuple):
         expiry: when its session has expired, the service `rejoins` its group, `exits`, or closes its consumer and
             lives on (`idles`).
         speed: if it is `cold`, the first write takes 14 seconds in the second and third process of a check.
+            If it is `stuck`, one order takes longer than `max.poll.interval.ms`.
         start: the value of `auto.offset.reset`.
         acks: of the producer.
-        repeats: the check runs with `--at-least-once` (`accepted`), or without it (`forbidden`).
+        repeats: the check runs with `--at-least-once` (`accepted`), with `--repeats unavoidable`
+            (`unavoidable`), or without either (`forbidden`).
     """
 
     client: str = "confluent-kafka"
     sink: str = "topic"
     commit: str = "after"
+    results: str = "one"
     write: str = "append"
     reads: str = "none"
     batching: str = "single"
     concurrency: str = "none"
     errors: str = "crash"
     retry_topic: str = "none"
+    declines: str = "none"
     state: str = "none"
     shutdown: str = "abrupt"
     expiry: str = "rejoins"
@@ -72,6 +82,11 @@ class Design(NamedTuple):
         return self.state in ("counter", "guarded-counter")
 
     @property
+    def has_transactions(self) -> bool:
+        """True if the service writes its results in transactions."""
+        return self.commit in ("transaction", "after-transaction")
+
+    @property
     def polls_during_work(self) -> bool:
         """True if the service can poll while an earlier order has no result yet."""
         return self.batching == "buffer" or self.concurrency not in ("none", "joined")
@@ -80,6 +95,7 @@ class Design(NamedTuple):
 _KAFKAJS: Mapping[str, tuple[str, ...]] = {
     "sink": ("topic", "http", "redis"),
     "commit": ("after", "before", "auto"),
+    "results": ("one",),
     "write": ("append", "upsert"),
     "reads": ("none",),
     "batching": ("single", "batch"),
@@ -129,4 +145,16 @@ def _requirements(d: Design) -> Iterator[tuple[bool, bool]]:
     yield d.retry_topic != "none", d.start == "earliest" and not d.polls_during_work
     yield d.retry_topic == "commits-first", d.commit != "auto"
     yield d.shutdown == "commits", is_plain and d.commit != "auto"
-    yield (d.commit == "transaction", d == Design(commit=d.commit, start=d.start, repeats=d.repeats))
+    yield d.results != "one", d.sink == "topic" and d.state == "none"
+    yield d.commit == "between", d.results != "one" and is_plain and d.batching == "single"
+    yield d.declines != "none", d.retry_topic != "none"
+    yield d.errors == "reroute", d.declines != "none"
+    yield d.speed == "stuck", d.client == "confluent-kafka" and is_serial and d.batching == "single"
+    yield d.errors.startswith("abort"), d.commit == "transaction"
+    yield d.commit == "after-transaction", d.repeats == "unavoidable"
+    yield d.has_transactions, d.errors in ("crash", "abort", "abort-only") and d == plain_transactions(d)
+
+
+def plain_transactions(design: Design) -> Design:
+    """Return a design with only those values that a service with transactions can vary."""
+    return Design(**{axis: getattr(design, axis) for axis in ("commit", "results", "errors", "start", "repeats")})

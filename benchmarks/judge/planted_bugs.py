@@ -21,6 +21,7 @@ TESTS = [
         "judging/test_baseline_losses",
         "judging/test_application_anomalies",
         "judging/test_verdict",
+        "judging/test_causes_with_evidence",
     )
 ]
 
@@ -61,17 +62,21 @@ BUGS = {
         "0 < low == high < len(by_sink[candidate]) - 1",
     ),
     "a commit at the record passes it": PlantedBug(
-        "judging/application_anomalies.py",
-        "if _offset_of(commit) > position.offset:",
-        "if _offset_of(commit) >= position.offset:",
+        "judging/step_index.py",
+        "if offset_of(commit) > position.offset)",
+        "if offset_of(commit) >= position.offset)",
     ),
     "one result of an aborted record is allowed": PlantedBug(
         "judging/application_anomalies.py", "            if stored:\n", "            if stored > 1:\n"
     ),
     "the order of results is ignored": PlantedBug(
         "judging/application_anomalies.py",
-        "return anomalies + list(finder.find_reordered_results())",
-        "return anomalies",
+        "in anomalies + list(finder.find_reordered_results())",
+        "in anomalies",
+    ),
+    "a cause needs no evidence": PlantedBug("anomaly_cause.py", "self.evidence <= facts", "True"),
+    "a stored result explains a missing one": PlantedBug(
+        "judging/step_index.py", "step.number not in run.other_writes.get(record, ())", "True"
     ),
     "an accepted request needs no result": PlantedBug(
         "judging/application_anomalies.py", "AnomalyCause.ANSWERED_EARLY if is_request else None", "None"
@@ -88,7 +93,7 @@ BUGS = {
         "{n for r in baseline.results for n in fields_of(r)})",
     ),
     "no record ends in a topic that is read back": PlantedBug(
-        "baselines/baseline_reading.py", "or not finished.issuperset(find_record_ids(topics, result.text))", ""
+        "baselines/baseline_reading.py", " if len(names) <= dead.count(())", ""
     ),
     "runs without faults need not agree": PlantedBug(
         "baselines/baseline_reading.py", "if agreed < AGREEMENT * (agreed + disputed) or not agreed:", "if not agreed:"

@@ -18,7 +18,7 @@ from threading import Thread
 from typing import Any
 
 from benchmarks.judge import stores
-from benchmarks.judge.clients import CLIENTS, Offsets, Order
+from benchmarks.judge.clients import CLIENTS, POLL_INTERVAL_S, Offsets, Order
 from benchmarks.judge.design import DATABASES, Design
 
 BATCH_MAX = 10
@@ -30,6 +30,7 @@ BUFFER_S = 0.5
 COMMIT_S = 2.0
 BACKOFF_S = 0.3
 ATTEMPTS = 3
+SLOW_ORDER = 12
 THREADS = 4
 WORK_S = 0.01
 """A thread works on an order for up to three times as long, so threads finish in any order."""
@@ -73,8 +74,12 @@ class Handler:
             return
         if design.concurrency != "none":
             time.sleep(fields["cents"] % 4 * WORK_S)
-        if design.retry_topic != "none" and order.topic == "orders" and not fields["cents"] % 5:
-            self._client.send("orders-retry", order.value)
+        if design.speed == "stuck" and fields["cents"] == SLOW_ORDER:
+            time.sleep(POLL_INTERVAL_S + 1.5)
+        fields.pop("attempt", None)
+        is_delayed = design.retry_topic != "none" and order.topic == "orders" and not fields["cents"] % 5
+        if is_delayed or (design.declines != "none" and not fields["cents"] % 10):
+            self._reroute(order)
             return
         if fields["id"] in self._seen:
             return
@@ -90,17 +95,23 @@ class Handler:
         if design.state == "remembers":
             self._seen.add(fields["id"])
 
+    def _reroute(self, order: Order) -> None:
+        """Send an order to the retry topic, or to the dead letters after its last attempt."""
+        fields = json.loads(order.value)
+        fields["attempt"] = fields.get("attempt", 0) + 1
+        self._client.send("orders-retry" if fields["attempt"] < ATTEMPTS else "declined", json.dumps(fields).encode())
+
     def _write_or_fail(self, order: Order, fields: dict[str, Any]) -> None:
         errors = self._design.errors
         if self._design.retry_topic == "ignores-errors" and order.topic != "orders":
             errors = "ignore"
         for attempt in count(1):
             try:
-                self._write(fields)
+                self._write(fields, order)
             except Exception as error:
                 is_fatal = errors == "ignore-replies" and not stores.is_error_reply(error)
                 is_fatal |= errors == "ignore-commit" and not isinstance(error, stores.CommitFailed)
-                if is_fatal or errors == "crash" or errors.startswith("rewind"):
+                if is_fatal or errors == "crash" or errors.startswith(("rewind", "abort")):
                     raise
                 if errors == "background":
                     Thread(target=self._write_until_stored, args=(fields,), daemon=True).start()
@@ -113,9 +124,11 @@ class Handler:
                     continue
                 if errors in ("dead-letter", "park"):
                     self._client.send("parked", order.value)
+                elif errors == "reroute":
+                    self._reroute(order)
             return
 
-    def _write(self, fields: dict[str, Any]) -> None:
+    def _write(self, fields: dict[str, Any], order: Order | None = None) -> None:
         design, name, cents = self._design, fields["id"], fields["cents"]
         delay_s, self._delay_s = self._delay_s, 0
         time.sleep(delay_s)
@@ -132,6 +145,11 @@ class Handler:
             stores.post(json.dumps(fields).encode())
         else:
             self._client.send("payments", json.dumps(fields).encode())
+        if design.commit == "between" and order is not None:
+            self._client.commit(offsets_behind([order]), wait=True)
+        if design.results != "one":
+            topic = "shipments" if design.results == "two-topics" else "payments"
+            self._client.send(topic, json.dumps({"shipped": name}).encode())
         if design.reads == "after":
             self._database.look_up(name)
 
@@ -192,8 +210,9 @@ class Service:
             self._commit(orders)
         if design.retry_topic == "commits-first":
             self._commit([each for each in orders if each.topic != "orders"])
-        if design.commit == "transaction" and orders:
-            self._client.producer.begin_transaction()
+        if design.has_transactions:
+            self._handle_in_transaction(orders)
+            return
         self._buffer += orders
         is_due = time.monotonic() > self._flushed_s + BUFFER_S
         if design.batching != "buffer" or is_due or len(self._buffer) >= BUFFER_MAX:
@@ -201,6 +220,24 @@ class Service:
         self._collect(wait=design.concurrency == "joined")
         if design.commit != "timer" or time.monotonic() > self._committed_s + COMMIT_S:
             self._commit_finished()
+
+    def _handle_in_transaction(self, orders: Sequence[Order]) -> None:
+        design, client = self._design, self._client
+        if not orders:
+            return
+        client.producer.begin_transaction()
+        try:
+            for order in orders:
+                self._handle(order)
+            if design.commit == "transaction":
+                client.commit_transaction(offsets_behind(orders))
+            else:
+                client.producer.commit_transaction()
+                self._commit(orders)
+        except Exception:
+            if design.errors == "crash":
+                raise
+            client.abort_transaction(goes_back=design.errors == "abort")
 
     def _flush(self) -> None:
         orders, self._buffer, self._flushed_s = self._buffer, [], time.monotonic()
@@ -256,9 +293,7 @@ class Service:
 
     def _commit_finished(self) -> None:
         orders, self._finished, self._committed_s = self._finished, [], time.monotonic()
-        if self._design.commit == "transaction" and orders:
-            self._client.commit_transaction(offsets_behind(orders))
-        elif self._design.commit in ("after", "after-async", "timer"):
+        if self._design.commit in ("after", "after-async", "timer"):
             self._commit(orders)
 
     def _commit(self, orders: Sequence[Order]) -> bool:

@@ -11,6 +11,10 @@ from collections.abc import Collection, Iterator, Mapping
 from benchmarks.judge.design import Design
 
 MISTAKES: Mapping[str, tuple[str, str]] = {
+    "commits between two results": ("commit", "between"),
+    "does not go back after an abort": ("errors", "abort-only"),
+    "is too slow for one order": ("speed", "stuck"),
+    "commits outside its transaction": ("commit", "after-transaction"),
     "commits first": ("commit", "before"),
     "commits first without waiting": ("commit", "before-async"),
     "drops the end of a large batch": ("batching", "capped"),
@@ -39,6 +43,9 @@ MISTAKES: Mapping[str, tuple[str, str]] = {
 }
 """The axis and the value that make each mistake. `mistakes_of` has the exceptions."""
 TWINS: Mapping[str, tuple[str, str]] = {
+    "does not go back after an abort": ("errors", "abort"),
+    "commits outside its transaction": ("commit", "transaction"),
+    "ignores errors of retries": ("retry_topic", "careful"),
     "drops the end of a large batch": ("batching", "large"),
     "idles after its session has expired": ("expiry", "exits"),
     "ignores errors of COMMIT": ("errors", "crash"),
@@ -50,6 +57,10 @@ TWINS: Mapping[str, tuple[str, str]] = {
 _EARLY = ("COMMITTED_EARLY",)
 _DROPPED = ("ERROR_SWALLOWED",)
 _CAUSES: Mapping[str, tuple[str, ...]] = {
+    "commits between two results": _EARLY,
+    "does not go back after an abort": ("NOT_REWOUND",),
+    "is too slow for one order": ("LOOP_SLOW",),
+    "commits outside its transaction": ("OFFSETS_OUTSIDE",),
     "commits first": _EARLY,
     "commits first without waiting": _EARLY,
     "auto-commit overtakes the work": ("COMMITTED_EARLY", "COMMITTED_ON_CLOSE"),
@@ -122,7 +133,7 @@ def _causes(design: Design, mistake: str) -> Iterator[str]:
         if design.has_totals:
             yield "STATE_LOST"  # its sentence covers lost records
         return
-    if design.errors in ("retry", "rewind"):
+    if design.errors in ("retry", "rewind", "reroute"):
         yield "SENT_AGAIN"
     if design.retry_topic != "none":
         yield "REPEATED_ON_THE_WAY"
@@ -137,7 +148,8 @@ def outcome_of(design: Design, exit_code: int, causes: Collection[str]) -> str:
 
     Returns:
         For a right service, `passed` or `accused`. For a wrong one, `found` if all causes are true,
-        `partly` if some are, `misnamed` if none is, or `missed`. For both, `no verdict`.
+        `partly` if some are, `misnamed` if none is, or `missed`. For both, `no verdict`. A finding without a cause
+        is neither true nor false.
     """
     if exit_code not in (0, 1) or bool(exit_code) != bool(causes):
         return "no verdict"
@@ -145,5 +157,5 @@ def outcome_of(design: Design, exit_code: int, causes: Collection[str]) -> str:
         return "accused" if causes else "passed"
     if not causes:
         return "missed"
-    are_true = [cause in true_causes(design) for cause in causes]
+    are_true = [cause in true_causes(design) for cause in causes if cause != "UNKNOWN"]
     return "found" if all(are_true) else "partly" if any(are_true) else "misnamed"
