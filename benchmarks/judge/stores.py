@@ -137,7 +137,7 @@ class Sqlite(_Sql):
     def _connect(self) -> Any:
         import sqlite3
 
-        return sqlite3.connect(os.environ["SQLITE"], BUSY_TIMEOUT_S, 0, "IMMEDIATE")
+        return sqlite3.connect(os.environ["SQLITE"], timeout=BUSY_TIMEOUT_S, isolation_level="IMMEDIATE")
 
 
 class Outbox(_Sql):
@@ -146,7 +146,7 @@ class Outbox(_Sql):
     def _connect(self) -> Any:
         import sqlite3
 
-        connection = sqlite3.connect(os.environ["OUTBOX"], TIMEOUT_S)
+        connection = sqlite3.connect(os.environ["OUTBOX"], timeout=TIMEOUT_S)
         connection.execute("PRAGMA synchronous=OFF")  # a kill loses nothing that is written
         connection.execute("CREATE TABLE IF NOT EXISTS outbox (body TEXT PRIMARY KEY)")
         return connection
