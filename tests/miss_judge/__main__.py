@@ -2,6 +2,7 @@
 
 python -m tests.miss_judge --seeds 0:500
 python -m tests.miss_judge --seeds 0:100 --sockets --jobs 8
+python -m tests.miss_judge --seeds 0:500 --crowds
 python -m tests.miss_judge --seeds 17:18 --explain
 """
 
@@ -25,7 +26,9 @@ from tests.support import line_consumers
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", default="0:100", metavar="FIRST:END")
-    parser.add_argument(
+    kinds = parser.add_mutually_exclusive_group()
+    kinds.add_argument("--crowds", action="store_true", help="only start three kinds of consumer at once, with pauses")
+    kinds.add_argument(
         "--sockets",
         nargs="*",
         choices=SOCKET_LIBRARIES,
@@ -48,7 +51,8 @@ def main():
         ProcessPoolExecutor(options.jobs, multiprocessing.get_context("spawn")) as pool,
     ):
         java_command = compile_java_consumer(folder) if any("java" in name for name in libraries) else None
-        for outcome in pool.map(partial(judge_seed, libraries=libraries, java_command=java_command), seeds):
+        judge = partial(judge_seed, libraries=libraries, java_command=java_command, is_crowd=options.crowds)
+        for outcome in pool.map(judge, seeds):
             totals.update(outcome.counts)
             totals["runs"] += 1
             totals["runs with a problem"] += bool(outcome.problems)

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from minikafka import AsyncCluster, sim
 from tests.miss_judge.consumers import HEARTBEAT_MS, SESSION_MS
+from tests.miss_judge.crowds import CrowdSchedule, busy_machine, draw_crowd
 from tests.miss_judge.members import ProcessMember, SimulatedMember, python_command
 from tests.miss_judge.plans import draw_plan
 from tests.miss_judge.schedules import NoRestError, Schedule
@@ -41,9 +42,9 @@ class Outcome(NamedTuple):
     story: list[str]
 
 
-async def _play(seed, plan, cluster, new_member):
+async def _play(seed, plan, cluster, new_member, new_schedule=Schedule):
     verdict = Verdict(may_be_late=plan.library != "aiokafka")
-    schedule = Schedule(cluster, plan, seed, new_member, verdict.judge)
+    schedule = new_schedule(cluster, plan, seed, new_member, verdict.judge)
     try:
         await schedule.run()
     except NoRestError as error:
@@ -56,10 +57,17 @@ async def _play(seed, plan, cluster, new_member):
 
 
 def simulate(seed):
-    plan = draw_plan(seed)
+    return _simulate(seed, draw_plan(seed), Schedule)
 
+
+def simulate_crowd(seed):
+    with busy_machine(seed):
+        return _simulate(seed, draw_crowd(seed), CrowdSchedule)
+
+
+def _simulate(seed, plan, new_schedule):
     async def scenario(s):
-        return await _play(seed, plan, s.cluster, partial(SimulatedMember, s))
+        return await _play(seed, plan, s.cluster, partial(SimulatedMember, s), new_schedule)
 
     controllers = {"controllers": 1} if plan.brokers > 1 else {}
     options = {"config": CONFIG, "keep_trace": False, "check_invariants": False, **controllers}
@@ -84,10 +92,12 @@ def run_on_sockets(seed, library, java_command=None):
     return asyncio.run(run())
 
 
-def judge_seed(seed, libraries, java_command):
+def judge_seed(seed, libraries, java_command, *, is_crowd=False):
     """Play a seed in a process of its own, without the warnings of brokers and clients."""
     logging.disable(logging.CRITICAL)
     try:
+        if is_crowd:
+            return simulate_crowd(seed)
         return run_on_sockets(seed, libraries[seed % len(libraries)], java_command) if libraries else simulate(seed)
     except Exception as error:  # noqa: BLE001 - the other seeds go on, and the command reports it
         return Outcome(seed, [f"the run has failed: {error!r}"], Counter(), traceback.format_exception(error))

@@ -109,9 +109,10 @@ class CommitFollower:
             ]
 
         possible = self._ledger.trails_of(progress)
-        starting = self._explain_commit_of_start(progress, topic_id, consumer, move)
+        may_precede_fetch = self._may_precede_fetch(progress, topic_id, move.offset)
+        starting = self._explain_commit_of_start(progress, topic_id, consumer, move) if may_precede_fetch else []
         explaining = [each for each in find_explaining() if each in possible]
-        if not starting and not any(each.is_running for each in explaining):
+        if not (starting or may_precede_fetch or any(each.is_running for each in explaining)):
             may_take_over = commit.is_members and not explaining and not any(each.is_running for each in possible)
             readings = [
                 each
@@ -134,7 +135,7 @@ class CommitFollower:
             or any(each.is_running and each.reading and may_commit(each.reading) for each in possible)
         ):
             return False
-        if explaining and move.offset != progress.committed:
+        if explaining and move.offset != progress.committed and not may_precede_fetch:
             self._settle(progress, [each for each in possible if each in explaining or each in starting])
         if unexplained := [each for each in progress.trails if not each.explains(move.offset) and each not in starting]:
             log_end = self._log_end(commit.partition)
@@ -142,12 +143,27 @@ class CommitFollower:
                 trail.explain_commit(move, progress.past, log_end)
         return True
 
+    def _may_precede_fetch(self, progress: GroupProgress, topic_id: TopicId, offset: Offset) -> bool:
+        """Return True if a consumer may commit its first position before it fetches, which identifies no connection."""
+        claim = progress.asked
+        if claim is None or claim.question is None:
+            return False
+        holders = claim.holders()
+        if holders and not claim.has_presumed_takers():
+            return False
+        return offset == claim.question.offset or any(
+            not holders or (each.is_open and claim.partition not in each.partitions)
+            for each in self._ledger.reads(topic_id, claim.partition.partition).looking
+            if each.client_id == claim.consumer.client_id and (lookup := each.lookups.get((claim.partition, "latest")))
+            if lookup.offset == offset and lookup.at_ms >= claim.at_ms
+        )
+
     def _explain_commit_of_start(
         self, progress: GroupProgress, topic_id: TopicId, consumer: Consumer, move: Move
     ) -> list[Trail]:
         """Return the trails in which a consumer has begun at the end, and commits that before it fetches."""
         claim = progress.asked
-        if claim is None or claim.question is None or claim.question.offset is not None or claim.holders():
+        if claim is None or claim.question is None or claim.question.offset is not None:
             return []
         found_ms = self._ledger.found_edge_ms(consumer.connection, topic_id, progress.partition, "latest", move.offset)
         if found_ms < claim.at_ms or claim.consumer.client_id != consumer.client_id:

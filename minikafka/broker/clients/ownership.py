@@ -36,6 +36,7 @@ class Ownership:
     def __init__(self, claims: ClaimTable) -> None:
         self._claims = claims
         self._claims_taken: dict[ClientConnection, dict[tuple[str, TopicPartition], Claim]] = {}
+        self._with_new_owner: dict[ClientConnection, None] = {}
 
     # --- fetches ---
 
@@ -45,6 +46,16 @@ class Ownership:
         Args:
             offsets: the valid offsets of the log.
         """
+        self._with_new_owner.clear()
+        takings = self._match(reading, offsets)
+        # A connection fetches all its partitions for one consumer, including those that it began without this owner.
+        for connection in list(self._with_new_owner):
+            followed = {taking.reading for taking in takings}
+            for other in [each for each in connection.partitions.values() if each not in followed]:
+                takings += self.on_moved(other, is_new=True)
+        return takings
+
+    def _match(self, reading: Reading, offsets: range) -> list[Taking]:
         connection = reading.connection
         members = [each for each in connection.consumers.values() if each.is_member]
         if len(members) == 1 and not connection.owners:  # Sarama fetches on its connection to the coordinator
@@ -56,19 +67,18 @@ class Ownership:
             return self._narrow(reading, needs)
         if fitting := self._most_recent([need for need in needs if need.fits]):
             edge = _reset_edge(reading, None)
-            alike = [need for need in fitting if edge is None or need.claim.consumer.reset_edge in (None, edge)]
-            return self._take(reading, alike or fitting)
-        # A consumer that seeks need not ask for its offset, but one that has asked should have fitted.
-        needs = [need for need in needs if need.holders or not need.claim.question] or needs
-        rivals = self._rivals(reading, needs, offsets)
+            needs = [need for need in fitting if edge is None or need.claim.consumer.reset_edge in (None, edge)]
+            needs = needs or fitting
+        else:  # A consumer that seeks need not ask for its offset, but one that has asked should have fitted.
+            needs = [need for need in needs if need.holders or not need.claim.question] or needs
+        swapped = {} if fitting else self._rivals(reading, needs, offsets)
+        rivals = swapped | self._outdone_takers(reading, offsets)
         takings = self._take(reading, needs)
         claims = [*(taking.claim for taking in takings), *dict.fromkeys(rivals.values())]
         for each in (*rivals, reading) if rivals else ():
-            each.connection.may_have_no_group |= not needs
+            each.connection.may_have_no_group |= not needs or len(rivals) > len(swapped)
             open_to_it = (claim for claim in claims if each not in claim.takers and claim.at_ms <= each.began_ms)
             takings += [self._add_taker(claim, each) for claim in open_to_it]
-        for other in (other for each in rivals for other in each.connection.partitions.values() if other is not each):
-            takings += self.on_moved(other, is_new=True)
         return takings
 
     def _doubt_other_takers(self, consumer: Consumer, reading: Reading) -> list[Taking]:
@@ -92,6 +102,15 @@ class Ownership:
             if self._is_contested(claim, reading, offsets)
             for taker in claim.possible_takers()
             if earliest_ms <= taker.began_ms
+        }
+
+    def _outdone_takers(self, reading: Reading, offsets: range) -> dict[Reading, Claim]:
+        """Return the readings that have taken a claim without fitting it, although this one does."""
+        return {
+            taker: claim
+            for claim in self._claims.namesake_claims(reading)
+            if claim.is_weak and self._is_contested(claim, reading, offsets) and self._fits(claim, [], reading, offsets)
+            for taker in claim.possible_takers()
         }
 
     def on_moved(self, reading: Reading, *, is_new: bool, found_end_ms: int = -1) -> list[Taking]:
@@ -231,6 +250,8 @@ class Ownership:
         assert connection.client_id == consumer.client_id
         assert not connection.is_proven or claim.group in connection.owners
         claim.takers[reading] = Start(reading.start, reading.run_origin)
+        if claim.group not in connection.owners:
+            self._with_new_owner[connection] = None
         connection.owners[claim.group] = consumer
         connection.owned_since_ms = min(connection.owned_since_ms, connection.last_fetch_ms)
         put_newest(consumer.readers, connection, None, _READERS_MAX)
