@@ -85,8 +85,8 @@ class _Attempt:
 
     @property
     def may_change_partition(self) -> bool:
-        """kafkajs chooses the partition of a record without a key again in each retry."""
-        return self.batch.producer_id < 0 and any(each.key is None for each in self.records[:1])
+        """kafkajs chooses the partition of a record without a key again in each retry, even with idempotence."""
+        return any(each.key is None for each in self.records[:1])
 
     def is_over(self, log: PartitionLog, later: Batch) -> bool:
         """Return True if the leader's log has it, or a new epoch has aborted its transaction."""

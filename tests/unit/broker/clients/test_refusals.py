@@ -15,7 +15,7 @@ from minikafka.core.records.record_parser import DecodedRecord
 LOG = SimpleNamespace(epochs=SimpleNamespace(epoch_of=lambda offset: 0))
 
 
-def play(script):
+def play(script, **producer):
     """Return the first overtaking record of each event.
 
     Each letter is a record, whose timestamp follows the alphabet. `-` refuses a batch, and `?` stores it without an
@@ -25,7 +25,7 @@ def play(script):
     for now_ms, step in enumerate(script.split()):
         letters = [each for each in step if each.isalpha()]
         batch = build_batch(
-            [DecodedRecord(0, ord(each), None, each.encode()) for each in letters], base_offset=len(log)
+            [DecodedRecord(0, ord(each), None, each.encode()) for each in letters], base_offset=len(log), **producer
         )
         partition, connection = TopicPartition("orders", int("/" in step)), 2 if "2" in step else 1
         if "-" in step:
@@ -63,6 +63,12 @@ def play(script):
 )
 def test_overtaking_is_told_from_a_retry(script, overtakers):
     assert play(script) == overtakers
+
+
+@pytest.mark.parametrize(("script", "overtakers"), [("-a b", "b"), ("-a /a b", "")])
+def test_idempotent_retry_may_go_to_another_partition(script, overtakers):
+    """kafkajs gives the sequence number of a refused batch to the next one."""
+    assert play(script, producer_id=7, producer_epoch=0, base_sequence=0) == overtakers
 
 
 def test_comparison_ends_if_the_refused_records_never_come():
