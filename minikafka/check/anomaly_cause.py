@@ -168,6 +168,7 @@ class AnomalyCause(StrEnum):
     SKIPPED = (
         "the consumer had no committed offset, and started past the record.",
         (Fact.NO_OFFSET,),
+        cures.EARLIEST,
         cures.GROUP,
     )
     OFFSETS_UNREAD = (

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
@@ -53,6 +53,8 @@ COMMIT_AFTER = (
 """Requests do not show who commits too early, or whether it has ignored an error. This cures each such mistake."""
 GROUP = f"read as a group with a fixed group.id and auto.offset.reset=earliest; {COMMIT_AFTER}"
 """A group alone would trade the loss for another one, because most clients then commit by a timer."""
+EARLIEST = "set auto.offset.reset=earliest"
+"""Takes the place of `GROUP` for a program that has a group."""
 
 _WITHOUT: Mapping[Setting, Mapping[str, str]] = {
     Setting.IDEMPOTENCE: {
@@ -134,7 +136,10 @@ _LIBRARIES = (
     # It rebalances in the background, so a commit after the work alone would repeat the running record.
     _Library(
         "aiokafka",
-        {COMMIT_AFTER: f"{COMMIT_AFTER}; let on_partitions_revoked wait for the running record's commit"},
+        {
+            COMMIT_AFTER: f"{COMMIT_AFTER}; let on_partitions_revoked wait for the running record's commit",
+            FINISH_RECEIVED: f"{FINISH_RECEIVED}: let on_partitions_revoked wait for that",
+        },
     ),
     _Library(
         "kafkajs",
@@ -203,7 +208,7 @@ _SEVERAL_RESULTS = {"after the result is stored": "after all results of the reco
 
 
 def fit_cures(
-    cures: Iterable[str],
+    cures: Sequence[str],
     client: str,
     *,
     has_topics: bool,
@@ -222,7 +227,9 @@ def fit_cures(
     """
     library = next((each for each in _LIBRARIES if re.search(each.name, client)), _Library(""))
     wording = {**library.wording, **({} if has_topics else _OUTSIDE_KAFKA)}
-    cures = [cure for cure in cures if is_avoidable or cure not in (FINISH_RECEIVED, FINISH_RETRIES)]
+    unfitting = [] if is_avoidable else [FINISH_RECEIVED, FINISH_RETRIES]
+    unfitting.append(GROUP if EARLIEST in cures and Setting.FIXED_GROUP in in_use else EARLIEST)
+    cures = [cure for cure in cures if cure not in unfitting]
     fitted = [_reword(cure, wording) for cure in cures]
     if COMMIT_AFTER in cures:
         fitted.append(library.keeps_auto_commit)

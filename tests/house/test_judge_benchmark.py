@@ -10,6 +10,7 @@ import pytest
 from benchmarks.judge.design import Design, is_buildable
 from benchmarks.judge.generator import RIGHT_VALUES, design_of, twin_of
 from benchmarks.judge.planted_bugs import BUGS, JUDGE, TESTS
+from benchmarks.judge.practices import objection_to
 from benchmarks.judge.truth import MISTAKES, TWINS, mistakes_of, outcome_of, true_causes
 from minikafka.check.anomaly_cause import AnomalyCause
 from tests.house.tree import ROOT
@@ -89,6 +90,7 @@ def test_whether_an_option_like_auto_commit_is_a_bug_depends_on_the_services_oth
         ("latest", 1, ["SKIPPED"], "found"),
         ("latest", 1, ["SKIPPED", "RETRY"], "partly"),
         ("latest", 1, ["RETRY"], "misnamed"),
+        ("latest", 1, ["SKIPPED", "UNKNOWN"], "found"),
     ],
 )
 def test_check_result_is_scored_by_comparing_its_exit_code_and_causes_with_the_known_bug(
@@ -96,6 +98,21 @@ def test_check_result_is_scored_by_comparing_its_exit_code_and_causes_with_the_k
 ) -> None:
     """A finding counts only with a true cause, and a check without a verdict never counts."""
     assert outcome_of(Design(start=start), exit_code, causes) == outcome
+
+
+@pytest.mark.parametrize(
+    ("values", "fix", "objection"),
+    [
+        ({}, "set enable.idempotence=true", "advises a value in use"),
+        ({"client": "aiokafka"}, "set enable_idempotence=True", ""),
+        ({"client": "aiokafka"}, 'set enable_idempotence=True and acks="all"', "advises a value in use"),
+        ({}, "commit only after the result is stored", "is done already"),
+        ({"commit": "before"}, "commit only after the result is stored", ""),
+        ({}, "try harder", "is not known to the judge"),
+    ],
+)
+def test_fix_is_useless_if_the_service_follows_it_already(values: dict[str, Any], fix: str, objection: str) -> None:
+    assert objection_to(fix, Design(**values)) == objection
 
 
 def test_patch_of_each_planted_bug_still_matches_the_source() -> None:

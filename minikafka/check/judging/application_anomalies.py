@@ -437,7 +437,10 @@ class _AnomalyCauseFinder:
                 # After a fault, joining the group again is only the way in which a client recovers.
                 if self._run.are_duplicates_unavoidable(episode.began_s, end_s):
                     continue
-                if steps_between(self._index.by_kind["fault"], episode.began_s, end_s):
+                faults, rebalances = (
+                    steps_between(self._index.by_kind[kind], episode.began_s, end_s) for kind in ("fault", "rebalanced")
+                )
+                if faults and not rebalances:
                     return AnomalyCause.SENT_AGAIN
             if cause is not None:
                 return cause

@@ -72,6 +72,7 @@ class StepRecorder:
         self._last_end: int | None = None
         self._signalled = False
         self._sent_before_transaction = 0
+        self._has_rebalanced = False
         self._resumed: set[tuple[str, int]] = set()
         self._commits_ending = self._ended_ending = self._ended_committing = False
         self.steps: list[RunStep] = []
@@ -108,6 +109,8 @@ class StepRecorder:
         number: int = 0,
     ) -> None:
         """Add a step that happens now."""
+        if kind in ("rebalanced", "started"):
+            self._has_rebalanced = kind == "rebalanced"
         self._insert_step_and_notify(RunStep(self.now(), kind, records, position, text, number))
 
     def _insert_step_and_notify(self, step: RunStep, *, is_after_exit: bool = False) -> None:
@@ -218,7 +221,8 @@ class StepRecorder:
     def add_seek(self, topic: str, partition: int, offset: int) -> None:
         """Add a seek of the application."""
         if self.is_input_topic(topic):
-            text = self._reason_for_rereading_partition(topic, partition)
+            # Unlike a request for the committed offset, a seek does not show a rebalance by itself.
+            text = self._reason_for_rereading_partition(topic, partition) if self._has_rebalanced else ""
             self.add_step("sought", position=Position(topic, partition, offset), text=text)
 
     def _reason_for_rereading_partition(self, topic: str, partition: int) -> str:

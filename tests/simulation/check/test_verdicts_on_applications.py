@@ -148,3 +148,36 @@ def test_application_checker_finds_record_loss_despite_a_hard_coded_broker_addre
         minikafka.run_check(f"billing_service:{name}", input='{"cents": {n}}', fault="kill", runs=6)
     assert AnomalyCause.COMMITTED_EARLY.sentence in str(failure.value)
     assert "a line of the log" not in "".join(capfd.readouterr())
+
+
+LOOPING = """
+import asyncio
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
+
+
+async def main(bootstrap):
+    orders = AIOKafkaConsumer("orders", group_id="mail", enable_auto_commit=False,
+        bootstrap_servers=bootstrap, auto_offset_reset="earliest")
+    mails = AIOKafkaProducer(bootstrap_servers=bootstrap, enable_idempotence=True)
+    async with orders, mails:
+        async for order in orders:
+            partition = TopicPartition(order.topic, order.partition)
+            await mails.send_and_wait("mails", order.value)
+            if b'"order-2"' in order.value:
+                await asyncio.sleep(1)
+                orders.seek(partition, order.offset)
+            else:
+                await orders.commit({partition: order.offset + 1})
+"""
+
+
+@pytest.mark.long
+def test_endless_loop_is_a_finding_even_if_repeats_are_accepted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "looping_service.py").write_text(LOOPING, "utf-8")
+    monkeypatch.syspath_prepend(tmp_path)
+    with pytest.raises(AssertionError, match=r"Repeated: order-2 \(without faults\)") as failure:
+        minikafka.run_check("looping_service:main", topic="orders:1", at_least_once=True, runs=1)
+    assert AnomalyCause.LOOP_SEEKING.sentence in str(failure.value)
+    assert "rebalance" not in str(failure.value)

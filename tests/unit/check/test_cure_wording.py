@@ -134,7 +134,7 @@ def test_no_cure_advises_a_value_that_the_program_has(client: str) -> None:
         ("RESULT_VANISHED", [Setting.ACKS_ALL], "set min.insync.replicas=2 for the topic"),
         ("SENT_AGAIN", [Setting.IDEMPOTENCE, Setting.ACKS_ALL], "leave retries to the producer: wait for the outcome"),
         ("OVERTAKEN", [Setting.IDEMPOTENCE, Setting.ACKS_ALL], "wait for the acknowledgement of each result"),
-        ("SKIPPED", [Setting.FIXED_GROUP], "set auto.offset.reset=earliest; commit only after"),
+        ("SKIPPED", [Setting.FIXED_GROUP], "set auto.offset.reset=earliest"),
         ("FROM_BEGINNING", [Setting.FIXED_GROUP, Setting.EARLIEST], "commit only after"),
     ],
 )

@@ -48,6 +48,14 @@ async def test_error_after_the_append_leads_the_summary_with_idempotence(s):
 
 
 @simulated
+async def test_cure_has_the_spelling_of_a_library_that_keeps_its_default_client_id(s):
+    s.cluster.faults.add(FaultRule("Produce", error="REQUEST_TIMED_OUT", after=True, times=1))
+    async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers) as shop:
+        await write(shop)
+    assert "enable.idempotence=true (in this client, enable_idempotence=True)" in causes(s)
+
+
+@simulated
 async def test_response_that_a_cut_link_has_swallowed_is_unacknowledged(s):
     async def sell():
         async with producer(s, request_timeout_ms=2_000) as shop:

@@ -397,3 +397,17 @@ def test_same_schedule_loses_no_acknowledged_record_with_the_named_setting(sched
     parts = setting.replace("a replication factor of ", "replication.factor=").split(" and ")
     advice = dict(part.split("=") for part in parts)
     assert follow(schedule, {**settings, **advice}, followers)[0] == []
+
+
+@pytest.mark.parametrize(("acks", "advice"), [(-1, "min.insync"), (1, "acks=all and min.insync")])
+def test_summary_advises_acks_all_only_if_a_write_lacked_it(acks, advice):
+    async def scenario(s):
+        await s.cluster.create_topic("orders", replication_factor=3)
+        leader, *followers = s.cluster.describe("orders", 0).replicas
+        await stale_replica_is_requested(
+            s, leader, followers, lambda: s.cluster.client().produce("orders", 0, [b"tea"], acks=acks)
+        )
+        await s.sleep(5)
+        return s.cluster.summary().partition("brokers up:")[0]
+
+    assert f"prevent this with {advice}" in play(scenario, keep_trace=False)

@@ -125,6 +125,12 @@ def test_idempotent_program_that_sends_again_is_not_told_to_enable_idempotence()
     assert "=" not in " ".join(finding.cures)
 
 
+def test_repeat_after_a_lost_response_is_blamed_on_the_rebalance_that_delivered_the_record_again() -> None:
+    rebalance = [RunStep(0, "fault"), RunStep(0, "rebalanced"), RunStep(0, "resumed", position=ORDER), RECEIVE]
+    finding = judge([*write(INVOICE), *rebalance, *write(COPY, 2), COMMIT], [INVOICE, COPY], usage())
+    assert finding.cause is AnomalyCause.READ_AGAIN
+
+
 @pytest.mark.parametrize("departure", LOOPS)
 def test_no_option_accepts_an_endless_loop(departure: str) -> None:
     finding = judge([RECEIVE, RECEIVE], [INVOICE, COPY], usage(), loop=EndlessLoop("order-1", departure, True))

@@ -83,6 +83,18 @@ def test_produce_retried_after_a_lost_response_is_recorded_as_one_result() -> No
     assert [step.number for step in steps.steps if step.kind == "sent"] == [1, 2]
 
 
+@pytest.mark.parametrize(("sequence", "timestamp_ms", "results"), [(0, 5, 1), (1, 0, 1), (1, 5, 2)])
+def test_idempotent_write_is_a_new_one_if_its_sequence_and_its_time_differ(sequence, timestamp_ms, results) -> None:
+    """An application that sends again after its own timeout must not look like a library that renumbers."""
+    steps, view = fresh()
+    for number, at_ms in ((0, 0), (sequence, timestamp_ms)):
+        records = [DecodedRecord(0, at_ms, None, b"order-1", ())]
+        batch = build_batch(records, producer_id=7, producer_epoch=0, base_sequence=number)
+        request = ProduceRequest(None, -1, 1000, [ProduceTopic("invoices", None, [ProducePartition(0, batch.view)])])
+        answer(view, ApiKey.PRODUCE, request, None, ())
+    assert kinds(steps).count("sent") == results
+
+
 def test_only_non_retriable_produce_errors_are_recorded_as_refused_writes() -> None:
     """A retry that fails again adds nothing."""
     steps, view = fresh()
