@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from minikafka.broker.net.channel import Channel, ChannelClosed
@@ -16,6 +17,7 @@ from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 
@@ -35,7 +37,7 @@ elected first; no config of Kafka says how long an operator will wait.
 """
 
 FIRST_PAUSE_MS = 50
-"""Pause before the second request for a shutdown; later ones wait a heartbeat interval."""
+"""Pause before the second request for a shutdown; later ones wait a heartbeat interval, or less with shortcuts."""
 
 TIMEOUT_MS_MIN = 2_000
 """The shortest timeout of a registration or heartbeat: Kafka's default heartbeat interval."""
@@ -147,7 +149,7 @@ class BrokerLifecycle:
             if granted or silent or clock.monotonic_ms() >= deadline_ms:
                 return
             await self._services.purgatory.sleep(pause_ms)
-            pause_ms = self._interval_ms
+            pause_ms = min(2 * pause_ms, self._interval_ms) if config.shortcuts_enable else self._interval_ms
 
     async def _request_shutdown(self) -> bool:
         """Ask once; return True if the broker may stop, or if another request is useless."""
@@ -197,10 +199,22 @@ class BrokerLifecycle:
                 await services.metadata.wait_until(
                     lambda image: image.offset > self.broker_epoch, self._deadline_after(self._interval_ms)
                 )
-            sent_ms = services.clock.unadvanced_monotonic_ms()
+            sent_ms, reported = services.clock.unadvanced_monotonic_ms(), services.metadata.image.offset
             response = await self._send_with_retries(ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat_fields)
             if response.is_caught_up and not response.is_fenced:
-                await services.purgatory.sleep(self._pause_after_heartbeat_ms(sent_ms))
+                deadline_ms = self._deadline_after(self._pause_after_heartbeat_ms(sent_ms))
+                await services.metadata.wait_until(partial(self._is_report_awaited, reported), deadline_ms)
+
+    def _is_report_awaited(self, reported_offset: int, image: MetadataImage) -> bool:
+        """Return True if a broker's shutdown waits until this one reports that it knows the new leaders.
+
+        DIVERGENCE(shutdown-reported-at-once): in Kafka, that report waits for the next regular heartbeat.
+        """
+        return (
+            self._services.config.shortcuts_enable
+            and image.offset > reported_offset
+            and any(each.in_controlled_shutdown and not each.fenced for each in image.brokers.values())
+        )
 
     def _pause_after_heartbeat_ms(self, sent_ms: int) -> int:
         """Return the time from a response to the next heartbeat.

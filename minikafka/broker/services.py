@@ -111,6 +111,10 @@ class Channels:
         purposes = () if config.shortcuts_enable else (FORWARDING, ISR_CHANGES)
         self._kept_controllers: dict[str, BrokerId | None] = dict.fromkeys(purposes)
 
+    def are_delayed(self) -> bool:
+        """Return True if a fault delays the messages between any two brokers."""
+        return self._network.delays_any_broker()
+
     def to_broker(self, target: BrokerId, purpose: str, timeout_ms: int | None = None) -> Channel:
         """Return the channel to a broker for `purpose`.
 

@@ -237,6 +237,8 @@ class SimHosting:
         if not self.ports:
             self.ports += _assign_ports([listener.port for listener in listeners.first])
         *ports, broker_port = self.ports[: len(listeners.first) + 1]
+        network = Network(loop, "tcp", self._addresses)
+        network.delays_any_broker = loop.network.delays_any_broker
         return BrokerEnvironment(
             listeners=tuple(
                 ClientListener(
@@ -249,7 +251,7 @@ class SimHosting:
                 for listener, port in zip(listeners.first, ports, strict=True)
             ),
             broker_port=broker_port,
-            network=Network(loop, "tcp", self._addresses),
+            network=network,
             storage=FailStopStorage(self.disk(broker), halt_on_disk_error),
             clock=self.clock,
             timers=self._timers,

@@ -229,6 +229,10 @@ class BrokerStub:
         """Return a channel to this stub, whatever the target."""
         return self
 
+    def are_delayed(self) -> bool:
+        """Return False, because the stub has no links."""
+        return False
+
     def keeps_former_controller(self, purpose: str) -> bool:
         """Return False, because the stub has no elections."""
         return False

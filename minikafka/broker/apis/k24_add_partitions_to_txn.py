@@ -126,9 +126,7 @@ async def _add_or_verify_partitions(
                 lambda coordinator: coordinator.verify_partitions(command)
             )
             return await wait_for(verified)
-        await wait_for(
-            transactions.run_write_operation(key, lambda coordinator, now: coordinator.add_partitions(command, now))
-        )
+        await transactions.add_partitions(command)
     except KafkaError as error:
         code = downgrade_fenced_error(error.code, context.api_version >= 2)
         return dict.fromkeys(command.partitions, code)

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
-from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -42,9 +41,5 @@ async def handle_add_offsets_to_txn(request: AddOffsetsToTxnRequest, context: Re
     command = AddPartitions(
         request.transactional_id, ProducerIdentity(request.producer_id, request.producer_epoch), (partition,)
     )
-    await wait_for(
-        context.broker.transactions.run_write_operation(
-            command.transactional_id, lambda machine, now: machine.add_partitions(command, now)
-        )
-    )
+    await context.broker.transactions.add_partitions(command)
     return {"error_code": ErrorCode.NONE}

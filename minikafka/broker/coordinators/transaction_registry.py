@@ -10,7 +10,7 @@ Counterpart: ProducerIdManager. KIP-730.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.forwarding import forward_to_controller
@@ -27,7 +27,7 @@ from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.transaction_runner import TransactionCoordinatorRunner
-    from minikafka.core.transactions.transaction_commands import EndTransaction
+    from minikafka.core.transactions.transaction_commands import AddPartitions, EndTransaction
     from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 
 TRANSACTIONS_TOPIC = "__transaction_state"
@@ -120,6 +120,12 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         return TransactionCoordinatorRunner(
             partition, coordinator, self._replicas, services, leader_epoch, self._marker_traffic
         )
+
+    async def add_partitions(self, command: AddPartitions) -> None:
+        """Add partitions to a producer's transaction; raise KafkaError as `CoordinatorRunner.run_write_operation`."""
+        key = command.transactional_id
+        await cast("TransactionCoordinatorRunner", self.runner_for(key)).await_previous_transaction(key)
+        await wait_for(self.run_write_operation(key, lambda machine, now: machine.add_partitions(command, now)))
 
     async def write_with_producer_id[T](
         self, key: str, decide: Callable[[TransactionCoordinator, ProducerId | None, Moment], Decision[T]]

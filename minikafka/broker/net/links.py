@@ -239,6 +239,12 @@ class LinkTable:
         link = self._links.get((source, target))
         return link is None or not (link.cut or link.is_slow or link.waiting)
 
+    def delays_any_broker(self) -> bool:
+        """Return True if a broker is paused, or if a link between two brokers is cut or slow."""
+        return any(isinstance(host, int) for host in self._frozen) or any(
+            link.cut or link.is_slow for pair, link in self._links.items() if all(isinstance(end, int) for end in pair)
+        )
+
     def reset_orphans(self) -> None:
         """Reset the sockets that have outlived their connections."""
         while self.orphans:

@@ -6,6 +6,7 @@ Brokers in several processes use "tcp" (docs/maintainers/design/0007).
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from minikafka.broker.net.channel import Channel, InProcessRequestHandler, MemoryChannel
@@ -28,6 +29,9 @@ class Network:
         addresses: where brokers listen to each other; networks of the same cluster share it.
         time: the clock for timeouts and delays; the default is the loop.
         opener: opens connections with TLS or SASL to other brokers; None is plaintext.
+
+    Attributes:
+        delays_any_broker: tells whether a fault delays messages. A simulation, whose faults lie below, replaces it.
     """
 
     def __init__(
@@ -42,6 +46,7 @@ class Network:
         self.time: TimeSource = time or loop
         self.turns = CallbackQueue(loop, time)
         self.links = LinkTable(self.turns, self.time)
+        self.delays_any_broker: Callable[[], bool] = self.links.delays_any_broker
         self.transport = transport
         self._handlers: dict[int, InProcessRequestHandler] = {}
         self._channels: list[MemoryChannel] = []

@@ -134,6 +134,13 @@ class SimNetwork:
         """Return the ids of the brokers on these hosts, and the names of the other hosts."""
         return tuple(self.hosts[name].endpoint if name in self.hosts else name for name in names)
 
+    def delays_any_broker(self) -> bool:
+        """Return True if a broker is paused, or if a link between two brokers is cut or has been changed."""
+        brokers = {name: host for name, host in self.hosts.items() if isinstance(host.endpoint, int)}
+        return any(host.paused for host in brokers.values()) or any(
+            source in brokers and target in brokers for source, target in (*self.cuts, *self._links)
+        )
+
     def _host_names(self, endpoints: Names) -> list[str]:
         """Return the names of hosts, sorted. A scenario may create the hosts of clients later.
 

@@ -1,6 +1,7 @@
 """Each shortcut saves time by default, and is off with `defaults="kafka"`. Other outcomes are Kafka's either way."""
 
 import pytest
+from aiokafka import AIOKafkaProducer
 
 from minikafka import sim
 from minikafka.core.wire.versions import ApiKey
@@ -252,3 +253,49 @@ def test_removed_replica_stays_eligible_and_can_lose_records_if_it_is_added_agai
 def test_trials_without_shortcuts_violate_no_invariant():
     job = Job("tests.trials.trial:run_trial", {"profile": "kafka", "seconds": 15})
     assert [report.verdict for report in run_seeds(job, range(2))] == ["ok", "ok"]
+
+
+def refused_transactions(fault=lambda s: None):
+    """Return a scenario that tells whether any of five consecutive transactions has met CONCURRENT_TRANSACTIONS."""
+
+    async def scenario(s):
+        await s.cluster.create_topic("orders", partitions=3)
+        async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, transactional_id="shop") as producer:
+            fault(s)
+            for _ in range(5):
+                async with producer.transaction():
+                    for partition in range(3):
+                        await producer.send("orders", b"one coffee", partition=partition)
+        assert len(s.cluster.records("orders")) == 15
+        return any(request.errors for request in s.cluster.requests.filter(api="AddPartitionsToTxn"))
+
+    return scenario
+
+
+def test_next_transaction_waits_for_the_markers_of_the_previous_one():
+    assert outcomes(refused_transactions()) == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("fault", "options"),
+    [
+        (lambda s: s.cluster.network.set_link([1], [2, 3], latency=0.005), {}),
+        (lambda s: None, {"races": True}),
+        (lambda s: None, {"config": {"transaction.marker.delay.ms": 20}}),
+    ],
+    ids=["slow link", "races", "config"],
+)
+def test_next_transaction_does_not_wait_for_delayed_markers(fault, options):
+    result = sim.run(refused_transactions(fault), seed=1, keep_trace=False, **options)
+    assert (result.error, result.value) == (None, True)
+
+
+def test_stop_does_not_wait_for_the_regular_heartbeats():
+    async def scenario(s):
+        await s.cluster.create_topic("orders", partitions=3)
+        began = s.now
+        await s.cluster.stop(s.cluster.controller() % 3 + 1)
+        return s.now - began
+
+    quick, as_kafka = outcomes(scenario, config={"broker.heartbeat.interval.ms": 2_000})
+    assert quick < 0.2 < 2 < as_kafka

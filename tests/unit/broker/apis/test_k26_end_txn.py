@@ -40,7 +40,7 @@ async def test_fenced_producer_error_code_depends_on_the_version(version: int, w
 
 
 async def test_requests_get_concurrent_transactions_until_the_markers_are_written() -> None:
-    stub = await transacting()
+    stub = await transacting({"shortcuts.enable": False})
     _, producer_id, epoch = await init(stub)
     await add(stub, (producer_id, epoch), 0)
     await end(stub, (producer_id, epoch))

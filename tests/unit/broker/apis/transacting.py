@@ -12,9 +12,9 @@ from tests.support.broker_stub import BrokerStub, code
 INIT, ADD, END, MARKERS = 22, 24, 26, 27
 
 
-async def transacting() -> BrokerStub:
+async def transacting(config: dict[str, Any] | None = None) -> BrokerStub:
     """Return broker 1, which leads `__transaction_state` and both partitions of `t`."""
-    stub = BrokerStub()
+    stub = BrokerStub(config=config)
     await stub.create(TRANSACTIONS_TOPIC, [[1]])
     await stub.create("t", [[1], [1]])
     return stub
