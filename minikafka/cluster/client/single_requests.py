@@ -7,13 +7,13 @@ counterpart: org.apache.kafka.clients.NetworkClient.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
+from itertools import count, repeat
 from typing import TYPE_CHECKING, Any
-
-from msgspec.structs import replace
 
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.values import Headers, OutgoingRecord, to_outgoing_records
@@ -25,6 +25,7 @@ from minikafka.cluster.views.fetched_records import (
     ISOLATION_LEVELS,
     Isolation,
     fetch_request,
+    new_records,
     parse_isolation,
     records_and_next_offset,
 )
@@ -217,15 +218,15 @@ class Client:
         """Return the records with timestamps, by partition and by position in `records`."""
         # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
         now_timestamp_ms = self._clock.wall_ms() - self._clock.advanced_by_ms
-        count = await self._partition_count(topic) if partition is None else 0
-        placed: dict[int, dict[int, OutgoingRecord]] = {}
+        partitions = await self._partition_count(topic) if partition is None else 0
+        placed: defaultdict[int, dict[int, OutgoingRecord]] = defaultdict(dict)
         for position, record in enumerate(records):
             number = partition
             if number is None:
-                number = 0 if record.key is None else PARTITIONERS[partitioner](record.key, count)
+                number = 0 if record.key is None else PARTITIONERS[partitioner](record.key, partitions)
             if record.timestamp_ms < 0:
-                record = replace(record, timestamp_ms=now_timestamp_ms)
-            placed.setdefault(number, {})[position] = record
+                record.timestamp_ms = now_timestamp_ms
+            placed[number][position] = record
         return placed
 
     async def _produce_batch(
@@ -466,30 +467,35 @@ async def produce_values(
         raise ValueError(f"partitioner must be one of {', '.join(map(repr, PARTITIONERS))}, not {partitioner!r}")
     outgoing = to_outgoing_records("values", values, key, headers)
     written: dict[int, Record] = {}
-    for number, records in (await client._assign_partitions(topic, partition, outgoing, partitioner)).items():
-        for batch in _split_into_batches(records):
-            result = await client._produce_batch(topic, number, [*batch.values()], required_acks, _TIMEOUT_MS, {})
+    for number, placed in (await client._assign_partitions(topic, partition, outgoing, partitioner)).items():
+        records: list[Record] = []
+        for batch in _split_into_batches(placed.values()):
+            result = await client._produce_batch(topic, number, batch, required_acks, _TIMEOUT_MS, {})
             appended_ms = result.log_append_time_ms
-            for index, (position, record) in enumerate(batch.items()):
-                offset = result.base_offset + index if required_acks else -1
-                timestamp_ms = record.timestamp_ms if appended_ms < 0 else appended_ms
-                written[position] = Record(
-                    topic, number, offset, timestamp_ms, record.key, record.value, record.headers
-                )
-    return [written[position] for position in range(len(outgoing))]
+            offsets = count(result.base_offset) if required_acks else repeat(-1)
+            fields = [
+                (offset, each.timestamp_ms if appended_ms < 0 else appended_ms, each.key, each.value, each.headers)
+                for offset, each in zip(offsets, batch, strict=False)
+            ]
+            records += new_records(topic, number, fields)
+        if len(records) == len(outgoing):
+            return records
+        written.update(zip(placed, records, strict=True))
+    return list(map(written.__getitem__, range(len(outgoing))))
 
 
-def _split_into_batches(records: Mapping[int, OutgoingRecord]) -> Iterator[dict[int, OutgoingRecord]]:
+def _split_into_batches(records: Iterable[OutgoingRecord]) -> Iterator[list[OutgoingRecord]]:
     """Split records into batches of at most `_BATCH_BYTES`, or of one larger record."""
-    batch: dict[int, OutgoingRecord] = {}
+    batch: list[OutgoingRecord] = []
     filled = 0
-    for position, record in records.items():
+    for record in records:
         size = _RECORD_BYTES + len(record.key or b"") + len(record.value or b"")
-        size += sum(len(name) + len(value or b"") for name, value in record.headers)
+        for name, value in record.headers:
+            size += len(name) + len(value or b"")
         if batch and filled + size > _BATCH_BYTES:
             yield batch
-            batch = {}
+            batch = []
             filled = 0
-        batch[position] = record
+        batch.append(record)
         filled += size
     yield batch

@@ -34,6 +34,7 @@ _FNV_OFFSET = 0x811C9DC5
 _FNV_PRIME = 0x01000193
 
 _MASK = 0xFFFFFFFF
+_to_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
 
 class OutgoingRecord(msgspec.Struct, gc=False):
@@ -101,7 +102,12 @@ def to_outgoing_records(
     if own is not None and items in (list(own.values()), list(own.items()), list(own)):
         # It is one model that iterates over its own fields.
         return [_to_outgoing_record(argument_name, values, for_all)]
-    records = [_to_outgoing_record(f"{argument_name}[{index}]", item, for_all) for index, item in enumerate(items)]
+    records = [
+        OutgoingRecord(for_all.key, item, for_all.headers)
+        if type(item) is bytes
+        else _to_outgoing_record(f"{argument_name}[{index}]", item, for_all)
+        for index, item in enumerate(items)
+    ]
     if not records:
         raise ValueError(f"{argument_name} must hold at least one record")
     return records
@@ -192,7 +198,7 @@ def _encode_value(argument_name: str, value: object) -> bytes | None:
     if isinstance(value, _BYTES):
         return bytes(value)
     try:
-        plain = _to_json_types(_expand_models(value))
+        plain = value if type(value) is str else _to_json_types(_expand_models(value))
         return (plain if isinstance(plain, str) else _to_json(plain)).encode()
     except (TypeError, ValueError, RecursionError) as error:
         message = f"{argument_name} cannot be written as JSON or text ({error}); encode it as bytes"
@@ -202,10 +208,6 @@ def _encode_value(argument_name: str, value: object) -> bytes | None:
 def _to_json_types(expanded: object) -> object:
     # Bytes inside of an object stay bytes, so that `_to_json` refuses them.
     return msgspec.to_builtins(expanded, builtin_types=_BYTES, enc_hook=_to_json_type)
-
-
-def _to_json(plain: object) -> str:
-    return json.dumps(plain, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
 
 def _expand_models(value: Any, owners: tuple[object, ...] = ()) -> Any:

@@ -6,15 +6,16 @@ org.apache.kafka.clients.consumer.internals.CompletedFetch; KIP-98.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import make_dataclass
+from itertools import chain
 from typing import Literal, TypeAlias, cast
 
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.arguments import require_one_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import PREFIX_BYTES, Batch, split_batches
-from minikafka.core.records.record_parser import DecodedRecord, decode_records
+from minikafka.core.records.record_parser import DecodedRecord, RecordFields, decode_record_fields, decode_records
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse, FetchRequest, FetchTopic
 
 Isolation: TypeAlias = Literal["read_uncommitted", "read_committed"]
@@ -94,10 +95,17 @@ def delivered_records(batch: Batch, from_offset: int) -> list[DecodedRecord]:
 
 def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) -> list[Record]:
     """Return the `delivered_records` of a batch, each with its topic and partition."""
-    topic, number = partition
+    fields: Iterable[RecordFields] = () if batch.is_control else chain.from_iterable(decode_record_fields(batch))
+    if batch.base_offset < from_offset:
+        fields = (each for each in fields if each[0] >= from_offset)
+    return new_records(*partition, fields)
+
+
+def new_records(topic: str, partition: int, fields: Iterable[RecordFields]) -> list[Record]:
+    """Return a `Record` of one partition for each tuple of fields."""
     records: list[Record] = []
-    for offset, timestamp_ms, key, value, headers in delivered_records(batch, from_offset):
-        record = _UnfrozenRecord(topic, number, offset, timestamp_ms, key, value, tuple(headers))
+    for offset, timestamp_ms, key, value, headers in fields:
+        record = _UnfrozenRecord(topic, partition, offset, timestamp_ms, key, value, headers)
         record.__class__ = Record
         records.append(record)
     return records

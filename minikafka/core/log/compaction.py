@@ -13,7 +13,9 @@ Rules of this file
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from operator import itemgetter
 from typing import NamedTuple
 
 from minikafka.core.base.ids import Offset, ProducerId
@@ -25,6 +27,8 @@ from minikafka.core.records.record_parser import RecordKey, decode_record_keys, 
 from minikafka.core.records.transaction_markers import decode_marker
 
 _NO_PRODUCER: ProducerId = -1
+_OFFSET = itemgetter(1)
+"""Returns the offset of a `RecordKey`."""
 
 
 class Backlog(NamedTuple):
@@ -92,7 +96,9 @@ class Compaction:
         self._dirty_from = pending.dirty_from
         self._now_ms = now_timestamp_ms
         self._active_since_ms = now_timestamp_ms - producer_expiry_ms
-        self._newest: dict[bytes, Offset] = {}
+        self._newest: dict[bytes | None, RecordKey] = {}
+        self._newest_in_order: list[RecordKey] = []
+        self._mapped_crcs: dict[Offset, int] = {}
         self._last_of: dict[ProducerId, Offset] = {}
         # The producers with records of a transaction left in the log.
         self._unended: dict[ProducerId, None] = {}
@@ -110,6 +116,8 @@ class Compaction:
                 for batch in segment.all_batches():
                     self._add_keys_to_offset_map(batch)
                     yield batch.size
+        self._newest.pop(None, None)  # written before the topic was compacted
+        self._newest_in_order = sorted(self._newest.values(), key=_OFFSET)
         yield from self._find_last_producer_batches()
         # Then rewrite the segments. Merging them up to segment.bytes avoids many tiny files.
         sources: list[Segment] = []
@@ -135,9 +143,21 @@ class Compaction:
         # An aborted record must not supersede the committed value of its key.
         if batch.is_control or self._is_aborted(batch):
             return
-        for key, offset, _, _ in decode_record_keys(batch):
-            if key is not None:
-                self._newest[key] = offset
+        self._newest.update({record[0]: record for record in decode_record_keys(batch)})
+        self._mapped_crcs[batch.base_offset] = batch.crc
+
+    def _newest_records_of(self, batch: Batch) -> list[RecordKey]:
+        """Return the records of a batch that have a key, and that no later record supersedes."""
+        # The CRC differs if the log was truncated and has grown again since the first step.
+        if self._mapped_crcs.get(batch.base_offset) == batch.crc:
+            records = self._newest_in_order
+            start, end = (bisect_left(records, each, key=_OFFSET) for each in (batch.base_offset, batch.next_offset))
+            return records[start:end]
+        return [
+            record
+            for record in decode_record_keys(batch)
+            if record[0] is not None and _OFFSET(record) >= _OFFSET(self._newest.get(record[0], record))
+        ]
 
     def _find_last_producer_batches(self) -> Iterator[int]:
         """Find the last batch of each producer: its sequence number must stay known."""
@@ -161,7 +181,7 @@ class Compaction:
         retention_ms = self._log.config.delete_retention_ms
         compacted = None
         if not self._is_aborted(batch):
-            compacted = compact_batch(batch, self._newest, self._now_ms, retention_ms)
+            compacted = compact_batch(batch, self._newest_records_of(batch), self._now_ms, retention_ms)
         if compacted is not None and compacted.record_count:
             return compacted
         is_last = self._last_of.get(batch.producer_id) == batch.base_offset
@@ -206,7 +226,7 @@ class Compaction:
 
 
 def compact_batch(
-    batch: Batch, newest_offsets: Mapping[bytes, Offset], now_timestamp_ms: int, delete_retention_ms: int
+    batch: Batch, newest: Sequence[RecordKey], now_timestamp_ms: int, delete_retention_ms: int
 ) -> Batch | None:
     """Return the compacted batch: the batch itself if all records stay, None if none stays.
 
@@ -214,19 +234,17 @@ def compact_batch(
     consumer that reads the whole log within that time sees the deletion (KAFKA-8522).
 
     Args:
-        newest_offsets: offset of the newest record of each key; keys that only occur in records
-            compacted before may be missing.
+        newest: the records of the batch that are the newest of their keys.
     """
     if not batch.record_count:
         return batch
-    records = decode_record_keys(batch)
     horizon_ms = batch.delete_horizon_ms
     expired = horizon_ms is not None and now_timestamp_ms >= horizon_ms
-    kept = [record for record in records if _should_retain(record, newest_offsets, expired)]
+    kept = [record for record in newest if not record[2]] if expired else newest
     if not kept:
         return None
     marked = horizon_ms is None and any(is_tombstone for _, _, is_tombstone, _ in kept)
-    if len(kept) == len(records) and not marked:
+    if len(kept) == batch.record_count and not marked:
         return batch
     return rebuild_with_records(
         batch,
@@ -234,15 +252,6 @@ def compact_batch(
         now_timestamp_ms=now_timestamp_ms,
         delete_horizon_ms=now_timestamp_ms + delete_retention_ms if marked else None,
     )
-
-
-def _should_retain(record: RecordKey, newest_offsets: Mapping[bytes, Offset], expired: bool) -> bool:
-    key, offset, is_tombstone, _ = record
-    if key is None:  # written before the topic was compacted
-        return False
-    if offset < newest_offsets.get(key, offset):
-        return False
-    return not (is_tombstone and expired)
 
 
 def _total_bytes(batches: Sequence[Batch]) -> int:

@@ -13,7 +13,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import LeaderEpoch, Offset
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.segment import Segment
-from minikafka.core.records.record_parser import decode_records
+from minikafka.core.records.record_parser import decode_records_since
 
 
 class TimestampOffset(NamedTuple):
@@ -52,7 +52,7 @@ def _check_no_records_missing(log: PartitionLog) -> None:
 def _find_timestamp(segments: Iterable[Segment], timestamp_ms: int, from_offset: Offset) -> TimestampOffset | None:
     """Return the first record from `from_offset` on that is not earlier than `timestamp_ms`.
 
-    Timestamps need not rise with offsets. Usually decodes a single batch.
+    Timestamps need not rise with offsets. Usually decodes a single record.
 
     Raises:
         KafkaError: CORRUPT_MESSAGE if the records of that batch cannot be decoded.
@@ -63,8 +63,8 @@ def _find_timestamp(segments: Iterable[Segment], timestamp_ms: int, from_offset:
         for batch in segment.batches_since_timestamp(timestamp_ms):
             if batch.max_timestamp_ms < timestamp_ms or batch.last_offset < from_offset:
                 continue
-            for record in decode_records(batch):
-                if record.timestamp_ms >= timestamp_ms and record.offset >= from_offset:
+            for record in decode_records_since(batch, timestamp_ms):
+                if record.offset >= from_offset:
                     return TimestampOffset(record.timestamp_ms, record.offset, batch.leader_epoch)
     return None
 
@@ -82,7 +82,7 @@ def _find_max_timestamp(segments: Iterable[Segment]) -> TimestampOffset | None:
     batch = next(iter(latest.batches_since_timestamp(latest.max_timestamp_ms)), None)
     if batch is None:
         return None
-    for record in decode_records(batch):
+    for record in decode_records_since(batch, batch.max_timestamp_ms):
         if record.timestamp_ms == batch.max_timestamp_ms:
             return TimestampOffset(record.timestamp_ms, record.offset, batch.leader_epoch)
     return None

@@ -10,6 +10,7 @@ order; the first error is returned. KIP-98, KIP-110, KIP-467, KIP-937.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from operator import itemgetter
 
 from msgspec import Struct
 
@@ -28,7 +29,12 @@ from minikafka.core.records.batch import (
     set_max_timestamp_and_type,
 )
 from minikafka.core.records.compressors import Codec
-from minikafka.core.records.record_parser import DecodedRecord, decode_records, largest_record_size
+from minikafka.core.records.record_parser import (
+    DecodedRecord,
+    decode_record_fields,
+    decode_records,
+    largest_record_size,
+)
 
 
 class RecordError(Struct, frozen=True):
@@ -55,6 +61,7 @@ class RecordsRefused(KafkaError):
         self.record_errors = tuple(record_errors)
 
 
+_TIMESTAMP, _KEY = itemgetter(1), itemgetter(2)
 _LAST_CODEC = int(Codec.ZSTD)
 # Length, attributes, timestamp, offset, key, value and headers need at least one byte each.
 _RECORD_BYTES_MIN = 7
@@ -182,13 +189,26 @@ def _is_max_timestamp_impossible(batch: Batch) -> bool:
     return batch.record_count == 1 or batch.max_timestamp_ms < batch.base_timestamp_ms
 
 
-def _correct_header_timestamps(batch: Batch, records: list[DecodedRecord]) -> None:
+def _survey_records(batch: Batch) -> tuple[int, int, bool]:
+    """Return the earliest and the latest timestamp of the records, and True if one of them has no key."""
+    timestamps_ms: set[int] = set()
+    lacks_key = False
+    try:
+        for records in decode_record_fields(batch):
+            timestamps_ms.update(map(_TIMESTAMP, records))
+            lacks_key = lacks_key or None in map(_KEY, records)
+    except KafkaError as error:
+        raise RecordsRefused(ErrorCode.INVALID_RECORD, str(error)) from error
+    return min(timestamps_ms), max(timestamps_ms), lacks_key
+
+
+def _correct_header_timestamps(batch: Batch, latest_ms: int) -> None:
     """Set the largest timestamp of the records, and the timestamp type CreateTime."""
     has_append_time = batch.uses_log_append_time
     if has_append_time:
         batch.attributes &= ~LOG_APPEND_TIME_BIT
-        records = decode_records(batch)
-    latest_ms = max(NO_TIMESTAMP, *(record.timestamp_ms for record in records))
+        _, latest_ms, _ = _survey_records(batch)
+    latest_ms = max(NO_TIMESTAMP, latest_ms)
     if has_append_time or latest_ms != batch.max_timestamp_ms:
         set_max_timestamp_and_type(batch, latest_ms, log_append_time=False)
 
@@ -205,11 +225,13 @@ def _check_each_record(
     # malformed ones and computes the maximum timestamp; here a plausible header is trusted.
     errors: list[RecordError] = []
     code = ErrorCode.INVALID_RECORD
-    try:
-        records = decode_records(batch)
-    except KafkaError as error:
-        raise RecordsRefused(ErrorCode.INVALID_RECORD, str(error)) from error
-    for index, record in enumerate(records):
+    earliest_ms, latest_ms, lacks_key = _survey_records(batch)
+    is_valid = (
+        not batch.uses_log_append_time
+        and (timestamp_bounds is None or timestamp_bounds[0] <= earliest_ms <= latest_ms <= timestamp_bounds[1])
+        and not (compacted and lacks_key)
+    )
+    for index, record in enumerate(() if is_valid else decode_records(batch)):
         if compacted and record.key is None:
             errors.append(RecordError(index, f"{_KEY_MISSING} in topic partition {partition}"))
             continue
@@ -218,7 +240,7 @@ def _check_each_record(
             errors.append(RecordError(index, message))
             code = ErrorCode.INVALID_TIMESTAMP
     if not errors:
-        _correct_header_timestamps(batch, records)
+        _correct_header_timestamps(batch, latest_ms)
         return
     if code is ErrorCode.INVALID_TIMESTAMP:
         raise RecordsRefused(code, f"{_REJECTED} due to invalid timestamp", errors)

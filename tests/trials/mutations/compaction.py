@@ -7,14 +7,14 @@ from typing import Any
 from minikafka.core.log import compaction
 from minikafka.core.log.compaction import Backlog
 from minikafka.core.log.partition_log import PartitionLog
-from tests.trials.mutations.mutation import Mutation, Patch, patch_by_replacing, with_groups
+from minikafka.core.records.record_parser import decode_record_keys
+from tests.trials.mutations.mutation import Mutation, Patch, patch_by_wrapping, with_groups
 
 
-@patch_by_replacing(compaction, "_should_retain")
-def _should_retain_that_drops_newest_record_of_key(record: Any, newest: Any, expired: bool) -> bool:
-    key, offset, _, _ = record
-    dropped: bool = offset >= newest.get(key, offset)
-    return not dropped
+@patch_by_wrapping(compaction.Compaction, "_newest_records_of")
+def _newest_records_that_are_the_superseded_ones(original: Any, self: Any, batch: Any) -> Any:
+    newest = original(self, batch)
+    return [record for record in decode_record_keys(batch) if record not in newest]
 
 
 def replace_segments_unchecked(self: Any, sources: Any, batches: Any) -> bool:
@@ -59,7 +59,7 @@ COMPACTION_MUTATIONS: dict[str, Mutation] = {
     "compaction-takes-the-newest": with_groups(
         "compaction keeps the oldest record of each key",
         ("S4",),
-        _should_retain_that_drops_newest_record_of_key,
+        _newest_records_that_are_the_superseded_ones,
         ("clock_skew",),
         ancestor="definition of cleanup.policy=compact",
         compacted=True,

@@ -10,7 +10,13 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import Batch, check_crc
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
-from minikafka.core.records.record_parser import DecodedRecord, decode_record_keys, decode_records, decode_records_at
+from minikafka.core.records.record_parser import (
+    DecodedRecord,
+    decode_record_keys,
+    decode_records,
+    decode_records_at,
+    decode_records_since,
+)
 from tests.support.builders import batch_of, record
 
 _bytes = st.none() | st.binary(max_size=40)
@@ -41,6 +47,14 @@ def test_key_only_scan_finds_the_same_keys_and_offsets_as_full_decoding(
     keys = decode_record_keys(batch)
     assert [key[:3] for key in keys] == [(item.key, item.offset, item.value is None) for item in decoded]
     assert decode_records_at(batch, [key[3] for key in keys[::3]]) == decoded[::3]
+    since_ms = decoded[len(records) // 2].timestamp_ms
+    assert list(decode_records_since(batch, since_ms)) == [each for each in decoded if each.timestamp_ms >= since_ms]
+
+
+@pytest.mark.parametrize("size", [0, 1, 63, 64, 8_191, 8_192, 70_000])
+def test_lengths_of_each_width_are_read(size: int) -> None:
+    batch = build_batch([record(b"v" * size, b"k" * size)] * 2)
+    assert [(item.key, item.value) for item in decode_records(batch)] == [(b"k" * size, b"v" * size)] * 2
 
 
 def test_null_and_empty_keys_and_values_stay_distinct() -> None:
