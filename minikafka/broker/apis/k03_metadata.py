@@ -98,7 +98,7 @@ def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
     if context.authorizer is not None or not _should_cache_response(topics):
         return shape
     version = context.api_version
-    answer = with_cached_encoding(ApiKey.METADATA, version, build_response(ApiKey.METADATA, version, shape))
+    answer = with_cached_encoding(build_response(ApiKey.METADATA, version, shape))
     key = key or _cache_key(request, context, controller_id)
     cache.pop(key, None)
     if len(cache) >= _KEPT_MAX:

@@ -19,8 +19,9 @@ Not done
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Collection, Iterable
+from functools import cache, partial
+from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.apis.registry import api_handler
@@ -48,7 +49,7 @@ from minikafka.core.metadata.image_parts import (
 )
 from minikafka.core.metadata.names import check_topic_name
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, field_or_default
+from minikafka.core.wire.shapes import RepeatedShape, Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -60,6 +61,7 @@ _EMPTY_NAME = {
     CLIENT_METRICS_RESOURCE: "Client metrics subscription name must not be empty",
     GROUP_RESOURCE: "Group name must not be empty",
 }
+_FieldsOf: TypeAlias = Callable[[ConfigEntry], Shape]
 _KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, *_EMPTY_NAME)
 
 
@@ -85,7 +87,9 @@ def handle_describe_configs(request: DescribeConfigsRequest, context: RequestCon
     if any(resource.resource_type not in _KINDS for resource in request.resources):
         raise error_with_default_message(ErrorCode.INVALID_REQUEST)
     image = context.image
-    synonyms = field_or_default(request, "include_synonyms", False)
+    fields_of: _FieldsOf = partial(_config_entry_fields, synonyms=field_or_default(request, "include_synonyms", False))
+    if len(request.resources) > 1:  # most of their entries are the same defaults
+        fields_of = _shared_by_equal_entries(fields_of)
     results = []
     refused = []
     for resource in request.resources:
@@ -93,19 +97,23 @@ def handle_describe_configs(request: DescribeConfigsRequest, context: RequestCon
             context, Operation.DESCRIBE_CONFIGS, resource.resource_type, resource.resource_name
         )
         if error is None:
-            results.append(_describe_resource(resource, image, synonyms))
+            results.append(_describe_resource(resource, image, fields_of))
         else:
             refused.append(_resource_result(resource, error.code, error.message, []))
     return {"results": results + refused}
 
 
-def _describe_resource(resource: DescribeConfigsRequest.Resource, image: MetadataImage, synonyms: bool) -> Shape:
+def _shared_by_equal_entries(fields_of: _FieldsOf) -> _FieldsOf:
+    return cache(lambda entry: RepeatedShape(fields_of(entry)))
+
+
+def _describe_resource(resource: DescribeConfigsRequest.Resource, image: MetadataImage, fields_of: _FieldsOf) -> Shape:
     keys = resource.configuration_keys
     try:
         entries = _config_entries(resource.resource_type, resource.resource_name, image, keys or ())
     except KafkaError as error:
         return _resource_result(resource, error.code, error.message, [])
-    configs = [_config_entry_fields(entry, synonyms=synonyms) for entry in entries if not keys or entry.name in keys]
+    configs = [fields_of(entry) for entry in entries if not keys or entry.name in keys]
     return _resource_result(resource, ErrorCode.NONE, None, configs)
 
 

@@ -8,6 +8,7 @@ MetadataDelta; KIP-500, KIP-631.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -43,6 +44,9 @@ __all__ = [
     "TopicImage",
 ]
 
+if TYPE_CHECKING:
+    from minikafka.core.metadata.controller_commands import ConfigEntry
+
 
 class _Cache(Struct, eq=False):
     """Parsed configs; shared by images that have the same `configs`."""
@@ -51,6 +55,7 @@ class _Cache(Struct, eq=False):
     topic_config_default: LogConfig | None = None
     topics: dict[str, LogConfig] = {}
     client_metrics: Mapping[str, Mapping[str, str]] | None = None
+    described_defaults: dict[str, ConfigEntry] = {}
 
     def __eq__(self, other: object) -> bool:
         # All caches are equal: their content follows from the other fields of the image.
@@ -185,6 +190,11 @@ class MetadataImage(MetadataContent, frozen=True):
             }
             self._cache.broker = self.static_config.with_overrides(known)
         return self._cache.broker
+
+    @property
+    def described_defaults(self) -> dict[str, ConfigEntry]:
+        """The place in which `describe.py` keeps the entries of the topic configs that a topic does not set."""
+        return self._cache.described_defaults
 
     @property
     def client_metrics_configs(self) -> Mapping[str, Mapping[str, str]]:

@@ -253,11 +253,11 @@ def _encode_entity(schema: EntityClass, entity: Any) -> list[Buffer]:
     return [out]
 
 
-def with_cached_encoding(api_key: int, version: int, response: Any) -> Any:
-    """Return an equal response that keeps its bytes, to send it many times."""
-    schema = response_class(api_key, version)
-    kept = _subclass_with_encoded_body(schema)(**{name: getattr(response, name) for name in field_names(schema)})
-    object.__setattr__(kept, "encoded_body", _encode_entity(schema, response)[0])
+def with_cached_encoding(entity: Any) -> Any:
+    """Return a copy of a response, or of a struct in one, that keeps its bytes, to send it many times."""
+    schema = type(entity)
+    kept = _subclass_with_encoded_body(schema)(**{name: getattr(entity, name) for name in field_names(schema)})
+    object.__setattr__(kept, "encoded_body", _encode_entity(schema, entity)[0])
     return kept
 
 

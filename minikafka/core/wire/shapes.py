@@ -17,6 +17,7 @@ from msgspec import Struct
 
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.broker_messages import BrokerMessage
+from minikafka.core.wire.codec import with_cached_encoding
 from minikafka.core.wire.schemas import (
     EntityClass,
     SchemaField,
@@ -81,6 +82,12 @@ REMOVED_NAMES: dict[tuple[int, str], frozenset[str]] = {
 }
 
 _MILLISECOND = timedelta(milliseconds=1)
+
+
+class RepeatedShape(dict[str, object]):
+    """A struct that one message has many times. It is built and encoded only once."""
+
+    entity: Any = None
 
 
 def build_response(api_key: int, version: int, shape: Shape) -> Any:
@@ -186,6 +193,10 @@ def _struct_builder(struct: EntityClass, struct_path: tuple[int, str]) -> _Struc
     plans: dict[tuple[str, ...], _ConversionPlan] = {}
 
     def build_struct(field_values: Shape) -> Any:
+        if type(field_values) is RepeatedShape:
+            if field_values.entity is None:
+                field_values.entity = with_cached_encoding(build_struct(dict(field_values)))
+            return field_values.entity
         names = tuple(field_values)
         plan = plans.get(names)
         if plan is None:

@@ -37,6 +37,9 @@ def struct_writer(struct: EntityClass) -> Writer:
     )
 
     def write(out: bytearray, entity: Any) -> None:
+        if type(entity) is not struct and hasattr(entity, "encoded_body"):  # see `with_cached_encoding`
+            out += entity.encoded_body
+            return
         for step in steps:
             step(out, entity)
         if not flexible:
