@@ -255,7 +255,7 @@ def _encode_entity(schema: EntityClass, entity: Any) -> list[Buffer]:
 
 def with_cached_encoding(entity: Any) -> Any:
     """Return a copy of a response, or of a struct in one, that keeps its bytes, to send it many times."""
-    schema = type(entity)
+    schema: EntityClass = type(entity)
     kept = _subclass_with_encoded_body(schema)(**{name: getattr(entity, name) for name in field_names(schema)})
     object.__setattr__(kept, "encoded_body", _encode_entity(schema, entity)[0])
     return kept

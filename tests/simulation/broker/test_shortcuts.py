@@ -266,7 +266,7 @@ def refused_transactions(fault=lambda s: None):
                 async with producer.transaction():
                     for partition in range(3):
                         await producer.send("orders", b"one coffee", partition=partition)
-        assert len(s.cluster.records("orders")) == 15
+        await s.cluster.wait_for_records("orders", 15)
         return any(request.errors for request in s.cluster.requests.filter(api="AddPartitionsToTxn"))
 
     return scenario
