@@ -21,7 +21,7 @@ TESTS = [
         "judging/test_baseline_losses",
         "judging/test_application_anomalies",
         "judging/test_verdict",
-        "judging/test_causes_with_evidence",
+        "judging/test_record_facts",
     )
 ]
 

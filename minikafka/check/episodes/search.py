@@ -175,9 +175,8 @@ class EpisodeSearch:
                     "the affected records have no result of their own; "
                     "give each record its own key with --key or --input"
                 )
-            why = (
-                report.not_covered or f"the program did nothing that this fault could hit; try --episode {episode.name}"
-            )
+            retry = "" if self._options.episode else f"; try it alone with --episode {episode.name}"
+            why = report.not_covered or f"the program did not reach the step at which it takes place{retry}"
             self.not_covered |= dict.fromkeys(episode.fault_descriptions, why)
             self._progress.advance("", episode.allows_confirming_kill and episode not in self.outcomes)
             if episode.statement is not None and not report.faults:
