@@ -158,7 +158,7 @@ class GroupTruth:
         received = self.received
         for record in self._written:
             is_current = record.fate in ("", "compaction", *DELETIONS) and self.plan.commit != "never"
-            if is_current and record.value in accounts and record.offset < committed.get(record.partition, 0):
+            if is_current and record.value in accounts and record.offset < self._confirmed_end(record.partition):
                 self.consumed.add(record)
             if record in self.consumed or not (record.fate or self._may_have_passed(record)):
                 self.causes.pop(record, None)
@@ -167,6 +167,12 @@ class GroupTruth:
             self._missed_by.setdefault(record, self.owner(record.partition))
         self._closed.clear()
         self._has_rebalanced = False
+
+    def _confirmed_end(self, partition):
+        """A consumer can commit its position in a deleted topic once more. That confirms no record of the new one."""
+        committed = self.committed.get(partition, 0)
+        is_former = any(each[:3] == ("recreated", partition, committed) for each in self._reuses)
+        return 0 if is_former and self.positions.get(partition, 0) < committed else committed
 
     def _reopen(self, partition):
         """Without an offset, the next start decides again which of the stored records the group misses."""

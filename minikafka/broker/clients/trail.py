@@ -333,7 +333,14 @@ class Trail:
         is_out_of_range = move.was_refused or (origin < move.log_start and move.found_end_ms >= 0)
         former = past.former_positions
         is_carried_over = origin == 0 and self.claim is None and past.committed is None
-        if former is not None and not self.sent and (move.offset in former or is_out_of_range or is_carried_over):
+        # A consumer can commit its position in the deleted topic once more, and its successor begins there.
+        is_former_commit = (
+            move.was_refused and past.committed in (former or ()) and self.highest < (past.committed or 0)
+        )
+        is_first = (
+            former is not None and not self.sent and (move.offset in former or is_out_of_range or is_carried_over)
+        )
+        if is_first or (is_former_commit and move.offset < (past.committed or 0)):
             self._add_skip(origin, move, "recreated")
         else:
             self._add_skip(origin, move, "out-of-range" if is_out_of_range else "seek")
