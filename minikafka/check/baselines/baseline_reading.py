@@ -210,7 +210,8 @@ def _check_application_accepted_input(options: CheckOptions, baseline: Baseline,
     dead = [
         result
         for result in _results_in_user_topics(run)
-        if result.sink not in baseline.sinks and (result.looks_like_dead_letter or result.sink in options.dead_letters)
+        if result.sink not in (*baseline.sinks, *baseline.intermediate_topics)
+        if result.looks_like_dead_letter or result.sink in options.dead_letters
     ]
     has_results = not baseline.has_only_log_sinks and any(result.sink in baseline.sinks for result in run.results)
     # A program may reject some records on purpose, so both rules need half of the input.

@@ -16,7 +16,7 @@ from minikafka.check.judging.run_findings import compare_run_with_baseline
 from minikafka.check.judging.verdict import JudgedRun, Verdict, build_verdict
 from minikafka.check.observation.application_run import KafkaUsage, Position, RunStep
 from minikafka.check.observation.observed_run import EndlessLoop, ObservedRun
-from minikafka.check.observation.results import AppResult
+from minikafka.check.observation.results import STDOUT, AppResult
 
 ORDER = Position("orders", 0, 0)
 INVOICE, COPY, SECOND, SHIPMENT = (
@@ -148,3 +148,9 @@ def test_retry_topic_is_a_step_if_its_records_end_as_dead_letters(dead_letter: s
     inputs = {"order-1": ORDER, "order-2": ORDER._replace(offset=1)}
     run = ObservedRun([], inputs, results, KafkaUsage(fetched=["retries"]))
     assert derive_baseline(replace(OPTIONS, dead_letters=("dead",)), ["orders"], [run]).sinks == sinks
+
+
+def test_records_in_a_retry_topic_do_not_count_as_rejected_input() -> None:
+    results = [AppResult(Position(sink, number, 0), None, "order-1") for sink, number in [("retry", 0), (STDOUT, -1)]]
+    run = ObservedRun([], {"order-1": ORDER}, results, KafkaUsage(fetched=["retry"]))
+    assert derive_baseline(replace(OPTIONS, results="stdout"), ["orders"], [run]).sinks == [STDOUT]
