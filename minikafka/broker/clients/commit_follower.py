@@ -149,7 +149,8 @@ class CommitFollower:
         if claim is None or claim.question is None:
             return False
         holders = claim.holders()
-        if holders and not claim.has_presumed_takers():
+        # A later claim shows that the consumer has fetched, and has reconnected since.
+        if holders and (progress.claim is not claim or not claim.has_presumed_takers()):
             return False
         return offset == claim.question.offset or any(
             not holders or (each.is_open and claim.partition not in each.partitions)
