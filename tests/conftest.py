@@ -27,6 +27,7 @@ from minikafka.broker.own_tasks import hidden_tasks
 from minikafka.cluster.lingering import close_lingering_clusters, lingering_clusters
 from minikafka.cluster.polling import Condition
 from minikafka.cluster.waits.waits import Waits
+from minikafka.core.wire import shapes
 
 if "tests.support" not in sys.modules:  # it is, in the projects that tests of this file run
     pytest.register_assert_rewrite("tests.support")
@@ -50,6 +51,8 @@ if sys.platform != "win32" and signal.getsignal(signal.SIGHUP) == signal.SIG_IGN
 
 # Dask samples the stacks of its threads a hundred times a second, which costs more than the tests.
 os.environ["DASK_DISTRIBUTED__WORKER__PROFILE__ENABLED"] = "False"
+
+shapes.CHECKS_RESPONSES = True
 
 LOGGERS = [logging.getLogger(name) for name in ("minikafka", "aiokafka", "kafka", "asyncio")]
 

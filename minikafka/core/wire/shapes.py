@@ -81,6 +81,9 @@ REMOVED_NAMES: dict[tuple[int, str], frozenset[str]] = {
     (ApiKey.UPDATE_FEATURES, "response"): frozenset({"results"}),
 }
 
+CHECKS_RESPONSES = False
+"""Tests set this to find misspelt fields in handlers. It loads the newest schemas, which slows a first request."""
+
 _MILLISECOND = timedelta(milliseconds=1)
 
 
@@ -98,7 +101,7 @@ def build_response(api_key: int, version: int, shape: Shape) -> Any:
     None for a nullable string.
 
     Raises:
-        TypeError: no version of the API has a field of the shape, or a struct is missing.
+        TypeError: a struct is missing, or no version of the API has a field of the shape; see `CHECKS_RESPONSES`.
     """
     if SERVED[api_key].internal:
         return BrokerMessage(shape, lambda: _message_builder(api_key, version, "response")(shape))
@@ -230,6 +233,8 @@ def _plan_field_conversions(
 
 def _check_field_exists_in_other_version(name: str, struct_path: tuple[int, str]) -> None:
     api_key, path = struct_path
+    if path.startswith("response") and not CHECKS_RESPONSES:
+        return
     newest = _newest_struct_class(api_key, path)
     if newest is not None and name in field_names(newest):
         return
