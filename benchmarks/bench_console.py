@@ -5,6 +5,7 @@ machine's speed affects both. Chromium then opens the console of one; the first 
 two differ without it. Retention keeps the logs from growing. `MINIKAFKA_CHROMIUM` names the browser.
 
     python -m benchmarks.bench_console [--minutes 10] [--view cluster] [--partitions 1000] [--rate 4000]
+    python -m benchmarks.bench_console --follow [--search TEXT]
 """
 
 from __future__ import annotations
@@ -55,15 +56,21 @@ def cluster(partitions: int) -> Iterator[Up]:
 
 
 @contextmanager
-def console(up: Up, view: str) -> Iterator[Any]:
-    """Open a view of the console, and yield the page."""
+def console(up: Up, view: str, followed_text: str | None) -> Iterator[Any]:
+    """Open a view of the console, or follow the records with a text, and yield the page."""
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=list(ARGUMENTS))
         page = browser.new_page(viewport={"width": 1280, "height": 900})
         page.goto(up.url)
         page.click(f'[data-topic="{TOPIC}"] .toggle')
         page.click(f'.views [href^="#{view}"]')
+        if followed_text is not None:
+            page.fill("#text", followed_text)
+            page.click("#follow")
         yield page
+        if followed_text is not None:  # a page that has fallen behind has not paid for its records
+            page.wait_for_selector("#follow[aria-pressed=true]")
+            print("Follow:", page.inner_text("#read-about"))
         # A page that has lost its connection costs nothing.
         assert page.inner_text("#live") == "live"
         browser.close()
@@ -92,7 +99,7 @@ class Load:
             self._producers.reverse()  # neither is always first
             for producer in self._producers:
                 for number in range(self.records, self.records + self._per_tick):
-                    producer.produce(TOPIC, bytes(100), partition=number % self._partitions)
+                    producer.produce(TOPIC, b"x" * 100, partition=number % self._partitions)
                 assert producer.flush(TIMEOUT_S) == 0
             assert not self._failures, self._failures[0]
             self.records += self._per_tick
@@ -129,13 +136,17 @@ def describe(first: Sample, last: Sample) -> list[str]:
 @click.option("--view", default="cluster", help="the view that is shown, as in its URL")
 @click.option("--partitions", type=click.IntRange(1, 1_000), default=1_000, help="partitions, of three replicas each")
 @click.option("--rate", type=click.IntRange(10), default=4_000, help="records per second")
-def main(minutes: float, view: str, partitions: int, rate: int) -> None:
+@click.option("--follow", is_flag=True, help="show Records, and follow the topic")
+@click.option("--search", help="follow only the records with this text, which none has; implies --follow")
+def main(minutes: float, view: str, partitions: int, rate: int, follow: bool, search: str | None) -> None:
     """Compare a cluster without a console and one with it."""
+    followed_text = search or ("" if follow else None)
+    view = view if followed_text is None else "records"
     with cluster(partitions) as alone, cluster(partitions) as watched:
         both = (alone, watched)
         load = Load(both, partitions, rate)
         before = list(measure(both, load, [WARM_UP_S, WARM_UP_S]))
-        with console(watched, view) as page:
+        with console(watched, view, followed_text) as page:
             samples = list(measure(both, load, [WARM_UP_S, *[60 * minutes / ROWS] * ROWS], page))
     processor = ("µs per record, alone", "with console", "added")
     table = table_of("until minute", "records/s", *processor, "MiB, alone", "with console", "page's heap, MiB")

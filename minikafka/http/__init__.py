@@ -30,6 +30,7 @@ Where to find the code
     records                   partition_records.py, partition_reader.py, record_search.py,
                               record_schemas.py, trace_routes.py, write_checks.py
     changes                   actions.py, admin_routes.py, settings_routes.py
-    faults and waits          broker_fault_routes.py, fault_routes.py
-    the event feed            feed.py, cluster_state.py, changes.py, history_events.py, lag_history.py
+    faults and waits          broker_fault_routes.py, fault_routes.py, rule_words.py
+    the event feed            feed.py, cluster_state.py, changes.py, history_events.py, rule_events.py,
+                              past_events.py, lag_history.py
 """

@@ -15,6 +15,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
@@ -42,7 +43,8 @@ from minikafka.http.routes import ApiRequest, Route, ServerState, find_route, re
 
 INDEX = "index.html"
 
-_PICTURE = ("drawing.js", "picture.css", "picture.js")  # the console draws brokers as a simulated run does
+_PICTURE = ("drawing.js", "picture.css", "picture.js", "shapes.js")  # the console draws as a simulated run does
+_COMMENT_LINE = re.compile(rb"^(//.*|/\*\*.*|\*|\* .*|\*/)$", re.MULTILINE)
 _TYPES: Mapping[str, str] = {
     "css": "text/css; charset=utf-8",
     "html": "text/html; charset=utf-8",
@@ -69,7 +71,8 @@ PAGE_HEADERS: Mapping[str, str] = {
     "Cross-Origin-Opener-Policy": "same-origin",
     "Permissions-Policy": "camera=(), geolocation=(), microphone=()",
 }
-PING_SECONDS = 15.0
+PING_SECONDS = 2.0
+"""The console reports a cluster that has sent nothing for several such periods."""
 
 _NO_ROUTE = "none"
 _PAGE = "console"
@@ -94,9 +97,9 @@ def web_console_files_by_path() -> Mapping[str, ConsoleFile]:
         content_type = _TYPES.get(entry.name.rpartition(".")[2])
         if content_type is not None:
             path = "/" if entry.name == INDEX else f"/console/{entry.name}"
-            # No file has text in which indentation matters. Line numbers stay the same.
-            lines = entry.read_bytes().split(b"\n")
-            by_path[path] = ConsoleFile(content_type, b"\n".join(map(bytes.lstrip, lines)))
+            # No file has text in which indentation matters, or that looks like a comment. Line numbers stay the same.
+            body = b"\n".join(map(bytes.lstrip, entry.read_bytes().splitlines()))
+            by_path[path] = ConsoleFile(content_type, _COMMENT_LINE.sub(b"", body) if path.endswith(".js") else body)
     return by_path
 
 

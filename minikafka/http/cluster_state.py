@@ -12,6 +12,7 @@ from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.overview import overview
 from minikafka.core.metadata.image_parts import TopicImage
 from minikafka.core.metadata.names import is_internal_topic
+from minikafka.http.history_events import name_controllers
 
 
 class ClusterState(NamedTuple):
@@ -75,7 +76,12 @@ def read_cluster_state(brokers: Brokers) -> ClusterState:
             }
             for broker in state.brokers
         ],
+        "controllers": [{"id": node.id, "state": node.condition} for node in state.controllers],
+        "voters": [voter.voter_id for voter in brokers.view.voter_set() or ()],
         "cuts": [list(link) for link in hosting.severed_links()],
-        "network_faults": [{**to_builtins(fault), "name": fault.name, "text": str(fault)} for fault in link_faults],
+        "network_faults": [
+            {**to_builtins(fault), "name": fault.name, "text": name_controllers(str(fault), brokers.controller_ids)}
+            for fault in link_faults
+        ],
     }
     return ClusterState(summary, None if image is None else image.topics)

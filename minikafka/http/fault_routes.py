@@ -11,11 +11,14 @@ from msgspec.structs import asdict
 from minikafka.broker.net.http.errors import CONFLICT, NOT_FOUND, HttpError, bad_request, unknown_broker_error
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
-from minikafka.broker.requests.request_log import RecordedRequest
+from minikafka.broker.requests.protocol_names import parse_api_key
+from minikafka.broker.requests.request_log import Exchange, RecordedRequest
+from minikafka.broker.requests.request_parts import can_name_topics
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import ApiRequest
+from minikafka.http.rule_words import describe_effect, describe_selection
 
 _ACTIONS = ("error", "drop", "delay_ms", "hold", "throttle_ms")
 _FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional_id")
@@ -49,6 +52,9 @@ async def add_fault(call: ApiRequest) -> dict[str, Any]:
     percent = given.pop("chance_percent")
     with translate_cluster_errors(call):
         rule = FaultRule(**given, chance=None if percent is None else percent / 100)
+    if rule.topic is not None and rule.key is not None and not can_name_topics(rule.key):
+        api = rule.key.pascal_case_name
+        raise bad_request(f"a {api} request names no topic, so this fault could never hit; leave out the topic")
     return _describe_fault(call.cluster.faults.add(rule))
 
 
@@ -70,7 +76,7 @@ async def remove_faults(call: ApiRequest) -> dict[str, Any]:
 
 
 async def list_requests(call: ApiRequest) -> dict[str, Any]:
-    """Return the newest requests of clients, newest last."""
+    """Return the newest requests of clients, newest last, and those that a fault keeps waiting."""
     filters = {name: call.given[name] for name in ("api", "client_id", "topic", "broker")}
     faulted = call.given["faulted"]
     requests: Sequence[RecordedRequest] = call.cluster.requests
@@ -81,24 +87,47 @@ async def list_requests(call: ApiRequest) -> dict[str, Any]:
                 requests = call.cluster.requests.filter(**filters, faulted=faulted)
             except RuntimeError as error:
                 raise HttpError(CONFLICT, ErrorCode.OFFSET_OUT_OF_RANGE, str(error)) from error
+    limit = call.given["limit"]
     return {
-        "requests": [
-            {
-                "time_ms": request.time_ms,
-                "api": request.api,
-                "version": request.version,
-                "client_id": request.client_id,
-                "broker": request.broker,
-                "topics": list(request.topics),
-                "partitions": [dataclasses.asdict(each) for each in request.partitions],
-                "answered": request.response is not None,
-                "acks": getattr(request.request, "acks", None),
-                "closed": request.closed,
-                "errors": [code.name for code in request.errors],
-                "faults": [repr(rule) for rule in request.faults],
-            }
-            for request in requests[-call.given["limit"] :]
-        ]
+        "requests": list(map(_describe_request, requests[-limit:])),
+        "waiting": list(map(_describe_request, _waiting_requests(call, **filters)[-limit:])),
+    }
+
+
+def _waiting_requests(
+    call: ApiRequest, api: str | None, client_id: str | None, topic: str | None, broker: int | None
+) -> list[RecordedRequest]:
+    brokers = brokers_of(call.cluster)
+    if brokers.traffic.rules is None:
+        return []
+    image = brokers.view.image_if_known()
+    names = {} if image is None else image.topic_names
+    return [
+        request
+        for request in (
+            RecordedRequest(Exchange(*entry), names.get) for entry in brokers.traffic.rules.waiting.values()
+        )
+        if (api is None or parse_api_key(api).pascal_case_name == request.api)
+        and client_id in (None, request.client_id)
+        and topic in (None, *request.topics)
+        and broker in (None, request.broker)
+    ]
+
+
+def _describe_request(request: RecordedRequest) -> dict[str, Any]:
+    return {
+        "time_ms": request.time_ms,
+        "api": request.api,
+        "version": request.version,
+        "client_id": request.client_id,
+        "broker": request.broker,
+        "topics": list(request.topics),
+        "partitions": [dataclasses.asdict(each) for each in request.partitions],
+        "answered": request.response is not None,
+        "acks": getattr(request.request, "acks", None),
+        "closed": request.closed,
+        "errors": [code.name for code in request.errors],
+        "faults": [repr(rule) for rule in request.faults],
     }
 
 
@@ -116,4 +145,6 @@ def _describe_fault(fault: ActiveFault) -> dict[str, Any]:
         "after": rule.after,
         **{name: getattr(rule, name) for name in (*_FILTERS, "times", "nth")},
         "chance_percent": None if rule.chance is None else round(rule.chance * 100),
+        "selection": describe_selection(rule),
+        "effect": describe_effect(rule),
     }

@@ -10,20 +10,23 @@ would grow without limit.
 from __future__ import annotations
 
 import asyncio
-from collections import deque
 from collections.abc import Sequence
-from heapq import merge
+from typing import TYPE_CHECKING
 
-from minikafka.broker.event_history import FLOODING_KINDS
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.cluster.runtime.long_work import run_in_turns
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base import events as history
+from minikafka.http import past_events
 from minikafka.http.changes import Event, Offsets, build_changed_offsets_event, find_moved_watermarks, read_offsets
 from minikafka.http.cluster_state import ClusterState, read_cluster_state
-from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order
+from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order, without_text
+from minikafka.http.rule_events import RuleEvents
+
+if TYPE_CHECKING:
+    from minikafka.broker.requests.fault_rules import ActiveFault, RuleChange
 
 POLL_SECONDS = 0.1
 PAUSE_RATIO = 4
@@ -31,9 +34,6 @@ PAUSE_RATIO = 4
 OFFSETS_PAUSE_SECONDS_PER_PARTITION = 0.001
 """Reading and sending a partition's offsets takes less than a hundredth of this time."""
 OFFSETS_PAUSE_SECONDS_MAX = 2.0
-
-PAST_FLOOD_MAX = 100
-PAST_EVENTS_MAX = 5_000
 
 QUEUE_EVENTS_MAX = 20_000
 """The creation of a topic with 1,000 partitions gives 5,000 events at once."""
@@ -104,9 +104,9 @@ class EventFeed:
         self._quorum_check: asyncio.TimerHandle | None = None
         self._refreshing = asyncio.Lock()
         self._translator = HistoryTranslator(self._brokers)
-        self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
-        # These kinds would push all other events out.
-        self._past_floods: dict[str, deque[Event]] = {kind: deque(maxlen=PAST_FLOOD_MAX) for kind in FLOODING_KINDS}
+        self._rules = RuleEvents(self._now_ms)
+        self._started_ms = self._now_ms()
+        self._past = past_events.PastEvents()
 
     @property
     def has_max_listeners(self) -> bool:
@@ -116,11 +116,11 @@ class EventFeed:
     def start_recording_events(self) -> None:
         """Begin to record changes for later listeners, starting with the current topics."""
         if (image := self._brokers.view.image_if_known()) is not None:
-            existing = deque(describe_existing_topics(image, self._now_ms()), PAST_EVENTS_MAX)
-            for event in (event for change in existing for event in self._translator.translate(change)):
-                if event.kind == "topic_created":
-                    event.data["existed"] = True  # the time of its creation is unknown
-                self._past.append(event)
+            self._publish_changes(list(describe_existing_topics(image, self._now_ms())), existed=True)
+        traffic = self._brokers.traffic
+        for fault in () if traffic.rules is None else traffic.rules.active:
+            self._publish(self._rules.translate(fault, "added", existed=True))
+        traffic.rule_listeners.append(self._publish_rule)
         self._brokers.events.listeners.append(self._publish_history)
 
     async def refresh_state_unless_polling(self) -> None:
@@ -141,8 +141,7 @@ class EventFeed:
         self._publish_quorum_problem(state.summary["quorum_problem"])
         hello, *all_offsets = self._describe("hello", state)
         listener = EventListener(offsets=offsets, state=state if states else None)
-        past = merge(self._past, *self._past_floods.values(), key=lambda event: event.data["time_ms"])
-        for event in (*(past if replay_past_events else ()), hello, *all_offsets):
+        for event in (*(self._past if replay_past_events else ()), hello, *all_offsets):
             listener.enqueue_event(event)
         self._listeners.append(listener)
         if not self._is_polling:
@@ -158,6 +157,7 @@ class EventFeed:
         """Disconnect all listeners and stop polling; may be called again."""
         if self._publish_history in self._brokers.events.listeners:
             self._brokers.events.listeners.remove(self._publish_history)
+            self._brokers.traffic.rule_listeners.remove(self._publish_rule)
         if self._quorum_check is not None:
             self._quorum_check.cancel()
         for listener in self._listeners:
@@ -172,7 +172,9 @@ class EventFeed:
         """Return the event with a state, and the one with the offsets of all its partitions."""
         offsets = build_changed_offsets_event({}, self._without_deleted_topics(self._offsets))
         now_ms = self._now_ms()
-        return [_with_timestamp(now_ms, event) for event in (Event(kind, state.describe()), offsets) if event]
+        # The hits of a rule are no change of the state, which is large.
+        data = {**state.describe(), "started_ms": self._started_ms, "request_faults": self._rules.describe_active()}
+        return [_with_timestamp(now_ms, event) for event in (Event(kind, data), offsets) if event]
 
     def _listeners_behind(self, state: ClusterState) -> list[EventListener]:
         return [listener for listener in self._listeners if listener.state not in (None, state)]
@@ -185,13 +187,24 @@ class EventFeed:
             for event in events:
                 listener.enqueue_event(event)
 
-    def _publish_history(self, changes: Sequence[history.Event]) -> None:
-        # Without listeners, only the events that `_past` can keep are worth translating.
-        skipped = 0 if self._listeners else len(changes) - PAST_EVENTS_MAX
+    def _publish_rule(self, fault: ActiveFault, change: RuleChange) -> None:
+        self._publish(self._rules.translate(fault, change))
+
+    def _publish_changes(self, changes: Sequence[history.Event], *, existed: bool = False) -> None:
+        # Without listeners, only the events that `_past` can keep are worth a text.
+        skipped = 0 if self._listeners else len(changes) - past_events.EVENTS_MAX
         for index, change in enumerate(in_feed_order(changes)):
-            if index >= skipped or not isinstance(change, history.PartitionEvent):
-                for event in self._translator.translate(change):
-                    self._publish(event)
+            if index < skipped and isinstance(change, history.PartitionEvent):
+                for event in without_text(change):
+                    self._past.skip(event)
+                continue
+            for event in self._translator.translate(change):
+                if existed and event.kind == "topic_created":
+                    event.data["existed"] = True  # the time of its creation is unknown
+                self._publish(event)
+
+    def _publish_history(self, changes: Sequence[history.Event]) -> None:
+        self._publish_changes(changes)
         if self._quorum_check is None:
             # A fault is recorded before it takes effect.
             self._quorum_check = self._loop.call_later(POLL_SECONDS, self._check_quorum)
@@ -206,8 +219,8 @@ class EventFeed:
             self._publish(_with_timestamp(self._now_ms(), Event("quorum", {"problem": problem})))
 
     def _publish(self, event: Event) -> None:
-        if event.kind not in ("watermark", "offsets"):
-            self._past_floods.get(event.kind, self._past).append(event)
+        if event.kind not in ("watermark", "offsets") and event.data.get("reason") != "hits":
+            self._past.add(event)
         for listener in self._listeners:
             listener.enqueue_event(event)
 
@@ -246,6 +259,8 @@ class EventFeed:
                 began = loop.time()
                 state = read_cluster_state(self._brokers)
                 self._publish_quorum_problem(state.summary["quorum_problem"])
+                for event in self._rules.find_new_hits():
+                    self._publish(event)
                 has_changed = bool(self._listeners_behind(state))
                 if has_changed or began >= offsets_due:
                     await self._publish_moved_offsets()

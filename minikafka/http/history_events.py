@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator
 from itertools import groupby
 from typing import Any
 
@@ -14,9 +15,11 @@ from minikafka.cluster.overview import broker_condition, overview
 from minikafka.cluster.views.fault_events import FaultInjected, RuleFired
 from minikafka.core.base import events
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.words import escape_control_characters
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_events import describe_new_partition
 from minikafka.http.changes import Event
+from minikafka.http.rule_words import describe_rule
 
 _PROCESS_FAULTS = (faults.Crash, faults.Exit, faults.Restart, faults.Pause, faults.Resume)
 """These faults appear as changes of a broker's state."""
@@ -24,6 +27,7 @@ _INJECTION = "injection"
 """The kind for all other faults outside the network, because `fault` has always meant a network fault."""
 _ORDER = {"leader": 0, "replicas": 1, "isr": 2}
 """The order of the events for one change of a partition."""
+_NODES = re.compile(r"\bbroker(s?) ((?:\d+, )*\d+(?: and \d+)?)")
 
 
 class HistoryTranslator:
@@ -33,18 +37,22 @@ class HistoryTranslator:
         state = overview(brokers, with_topics=False)
         self._brokers = brokers
         self._controller = state.controller
-        self._broker_states = {broker.id: (broker.condition, broker.fenced) for broker in state.brokers}
+        self._broker_states = {
+            broker.id: (broker.condition, broker.fenced) for broker in (*state.brokers, *state.controllers)
+        }
 
     def translate(self, event: events.Event) -> Iterator[Event]:
         """Yield the events for listeners, each with the time, the reason and a sentence."""
         for kind, data in self._kinds_and_data(event):
-            yield Event(kind, {"time_ms": event.time_ms, "reason": event.reason, "text": str(event), **data})
+            fields = {"time_ms": event.time_ms, "reason": event.reason, "text": str(event), **data}
+            if isinstance(event, FaultInjected | events.BrokerChanged | events.ControllerChanged):
+                fields["text"] = name_controllers(fields["text"], self._brokers.controller_ids)
+            yield Event(kind, fields)
 
     def _kinds_and_data(self, event: events.Event) -> Iterator[tuple[str, dict[str, Any]]]:
         match event:
             case events.PartitionEvent():
-                for kind, data in _partition_changes(event):
-                    yield kind, {"topic": event.topic, "partition": event.partition, **data}
+                yield from ((each.kind, each.data) for each in without_text(event))
             case events.BrokerChanged(broker=int(broker)):
                 yield from self._broker_change(broker, event.fenced)
             case events.ControllerChanged():
@@ -53,7 +61,9 @@ class HistoryTranslator:
             case FaultInjected():
                 yield from self._fault(event)
             case RuleFired():
-                yield _INJECTION, {"name": event.reason, "broker": event.broker}
+                request = escape_control_characters(f"a request of {event.client_id or 'a client'}")
+                text = f"a request fault first hit {request} to broker {event.broker} ({describe_rule(event.rule)})"
+                yield _INJECTION, {"name": event.reason, "broker": event.broker, "text": text}
             case _:
                 yield event.kind, _own_fields(event)
 
@@ -79,6 +89,28 @@ class HistoryTranslator:
         if self._broker_states.get(broker) != (condition, fenced):
             self._broker_states[broker] = (condition, fenced)
             yield "broker", {"id": broker, "state": condition, "fenced": fenced}
+
+
+def name_controllers(text: str, controller_ids: Collection[int]) -> str:
+    """Correct a sentence that calls every node a broker.
+
+    >>> name_controllers("broker 4 was cut off from brokers 1 and 5; it was the controller", [4, 5])
+    'controller 4 was cut off from nodes 1 and 5; it was the active controller'
+    """
+
+    def name(match: re.Match[str]) -> str:
+        roles = {int(node) in controller_ids for node in re.findall(r"\d+", match[2])}
+        return f"{'node' if len(roles) > 1 else 'controller' if True in roles else 'broker'}{match[1]} {match[2]}"
+
+    if not controller_ids:
+        return text
+    return re.sub(r"(was|became|no longer) the controller", r"\1 the active controller", _NODES.sub(name, text))
+
+
+def without_text(event: events.PartitionEvent) -> Iterator[Event]:
+    """Yield the events for a change of a partition, without the sentence, which takes most of the time."""
+    for kind, data in _partition_changes(event):
+        yield Event(kind, {"time_ms": event.time_ms, "topic": event.topic, "partition": event.partition, **data})
 
 
 def in_feed_order(changes: Iterable[events.Event]) -> Iterator[events.Event]:

@@ -60,10 +60,20 @@ class MissedTotalBody(Fields):
     text: Annotated[str, openapi_description("A sentence with the group, the number and the cause.")]
 
 
-class MissedTotalsBody(Fields):
-    """What the groups have certainly missed since the cluster's start."""
+class MissedDoubtBody(Fields):
+    """Why the totals of a group may be incomplete."""
 
-    totals: list[MissedTotalBody]
+    group_id: str
+    uncertainty: Annotated[str | None, openapi_description("The reason and the fix, apart from `offline`.")]
+    offline: Annotated[list[str], openapi_description("Its partitions without a leader.")]
+
+
+class MissedTotalsBody(Fields):
+    """What the groups have missed since the cluster's start."""
+
+    totals: Annotated[list[MissedTotalBody], openapi_description("What they have certainly missed.")]
+    uncertain: Annotated[list[MissedTotalBody], openapi_description("What they may have missed.")]
+    doubts: list[MissedDoubtBody]
     offline: Annotated[list[str], openapi_description("Partitions without a leader, whose totals are incomplete.")]
 
 
@@ -71,14 +81,18 @@ async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
     """Return the numbers of missed records, by group, topic and reason."""
     brokers, wanted = brokers_of(call.cluster), call.given["group"]
     brokers.view.image()  # raises an error if the topics are unknown
-    totals = []
+    totals, uncertain, doubts = [], [], []
     offline: set[TopicPartition] = set()
     for name in sorted(brokers.clients.ledger.groups) if wanted is None else [wanted]:
         misses = find_misses(brokers, name)
         totals += [{"group_id": name, **total._asdict()} for total in total_misses(name, misses.certain)]
+        unsure = total_misses(name, misses.uncertain, "may have missed")
+        uncertain += [{"group_id": name, **total._asdict()} for total in unsure]
+        if (uncertainty := misses.describe_uncertainty()) or misses.offline:
+            doubts.append({"group_id": name, "uncertainty": uncertainty, "offline": list(map(str, misses.offline))})
         offline.update(misses.offline)
         await asyncio.sleep(0)  # a group takes about a millisecond, and the brokers share this loop
-    return {"totals": totals, "offline": list(map(str, sorted(offline)))}
+    return {"totals": totals, "uncertain": uncertain, "doubts": doubts, "offline": list(map(str, sorted(offline)))}
 
 
 async def get_missed(call: ApiRequest) -> dict[str, Any]:

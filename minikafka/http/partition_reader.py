@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Awaitable, Sequence
-from typing import cast
+from typing import Literal
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
-from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.views.fetched_records import FETCH_VERSION, Isolation, fetch_request, without_aborted
+from minikafka.cluster.internals import brokers_of, waits_of
+from minikafka.cluster.views.fetched_records import Isolation
+from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records_in_chunks
-from minikafka.core.wire.fetch import FetchResponse
-from minikafka.core.wire.versions import ApiKey
+
+type TransactionState = Literal["committed", "aborted", "open"]
 
 ANSWER_SECONDS = 5.0
 """Time for one response of a leader."""
@@ -25,43 +25,49 @@ _FETCH_BYTES = 32 << 10
 _KEPT_BYTES_MAX = 4 << 20
 _RECORDS_AT_ONCE = 250
 """Parsing them takes about half a millisecond."""
-_EARLIEST = -2
-_LATEST = -1
 
 
 class PartitionReader:
-    """Reads one partition. Its requests use up no fault, and stay out of `cluster.requests`.
+    """Reads the leader's log of one partition. A Fetch would cost more, and names no open transactions.
 
-    Its methods raise KafkaError if the partition has no leader that answers.
+    Its methods raise KafkaError if the partition has no running leader.
 
     Attributes:
         start, end: the offsets that are not fetched yet.
         records: the next records, in the order of reading.
+        transaction: the state of their transaction; None if they are part of none.
     """
 
     def __init__(self, cluster: AsyncCluster, partition: TopicPartition, isolation: Isolation) -> None:
         self._cluster = cluster
+        self._logs = brokers_of(cluster).logs
         self.partition = partition
         self._isolation = isolation
-        self._client = cluster.client(client_id=MANAGEMENT_CLIENT)
         self.start = self.end = 0
         self.records: deque[DecodedRecord] = deque()
-        self._batches: deque[Batch] = deque()
+        self.transaction: TransactionState | None = None
+        self._batches: deque[tuple[Batch, TransactionState | None]] = deque()
+        self._aborted: dict[range, int] = {}  # the number of records in each batch that was left out
         self._window = 16
         self._wanted = range(0)
 
-    async def offset_range(self) -> tuple[int, int]:
-        """Return the first offset of the partition, and the offset after its last record."""
-        return await self._list_offset(_EARLIEST), await self._list_offset(_LATEST)
-
-    async def high_watermark(self) -> int:
-        """Return the offset after the last record, including those that open transactions hide."""
-        return await self._list_offset(_LATEST, "read_uncommitted")
+    def committed_log(self) -> CommittedLog:
+        """Return the partition as it is now."""
+        (log,) = self._logs.of_partitions(self.partition.topic, [self.partition.partition])
+        if log is None:
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.partition} has no leader")
+        return log
 
     async def offset_for_timestamp(self, timestamp_ms: int) -> int | None:
         """Return the offset of the first record that is not older; None if there is none."""
-        offset = await self._list_offset(timestamp_ms)
-        return None if offset < 0 else offset
+        await waits_of(self._cluster).catch_up.wait_for_leaders(*self.partition)
+        client = self._cluster.client(client_id=MANAGEMENT_CLIENT)
+        try:
+            async with asyncio.timeout(ANSWER_SECONDS):
+                found = await client.list_offsets(*self.partition, timestamp_ms, isolation=self._isolation)
+        except TimeoutError:
+            raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, f"the leader of {self.partition} does not answer") from None
+        return None if found.offset < 0 else found.offset
 
     def set_offset_range(self, start: int, end: int) -> None:
         """Set the offsets to read."""
@@ -69,11 +75,19 @@ class PartitionReader:
         self.end = end
         self._wanted = range(start, end)
 
+    def count_aborted(self, unread: range) -> int:
+        """Return the number of aborted records that were left out, apart from those in `unread`."""
+        return sum(
+            min(count, _overlap(offsets, self._wanted) - _overlap(offsets, unread))
+            for offsets, count in self._aborted.items()
+        )
+
     async def fill_buffer(self, *, backward: bool) -> bool:
         """Get more `records` if there are none; return False at the end of the offsets."""
         while not self.records:
             if self._batches:
-                await self._decode_batch_into_buffer(self._batches.popleft(), backward=backward)
+                batch, self.transaction = self._batches.popleft()
+                await self._decode_batch_into_buffer(batch, backward=backward)
             elif self.start >= self.end:
                 return False
             elif backward:
@@ -96,55 +110,46 @@ class PartitionReader:
         size = 0
         while position < self.end:
             batches, position = await self._fetch(position)
-            for batch in batches:
+            for batch, transaction in batches:
                 if batch.base_offset < self.end:
                     first = min(first, batch.base_offset)
-                    self._batches.appendleft(batch)
+                    self._batches.appendleft((batch, transaction))
                     size += batch.size
             while size > _KEPT_BYTES_MAX and len(self._batches) > 1:
-                size -= self._batches.pop().size
-                first = self._batches[-1].base_offset
+                size -= self._batches.pop()[0].size
+                first = self._batches[-1][0].base_offset
         self.end = first
         self._window = self._window * 2 if size < _FETCH_BYTES else max(1, self._window // 2)
 
-    async def _fetch(self, offset: int) -> tuple[list[Batch], int]:
+    async def _fetch(self, offset: int) -> tuple[list[tuple[Batch, TransactionState | None]], int]:
         """Return the batches with records from an offset on, and the offset after them."""
         await asyncio.sleep(0)
-        request = fetch_request(
-            {self.partition: offset}, 0, isolation=self._isolation, partition_bytes_max=_FETCH_BYTES
-        )
-        answer: FetchResponse = await self._await_with_timeout(
-            self._client.call(self._require_leader(), ApiKey.FETCH, FETCH_VERSION, request)
-        )
-        raise_for_error_code(answer.error_code)
-        result = answer.topics[0].partitions[0]
-        if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:  # retention has deleted it
-            start, _ = await self.offset_range()
-            if offset < start:
-                self.start = max(self.start, start)
-                return [], start
-        raise_for_error_code(result.error_code)
-        batches = cast("Sequence[Batch]", result.batches)
-        after = batches[-1].next_offset if batches else self.end
-        if self._isolation == "read_committed":
-            batches = without_aborted(batches, result.aborted_transactions or ())
-        return [batch for batch in batches if not batch.is_control], after
+        log = self.committed_log()
+        if offset < log.start:  # retention has deleted it
+            self.start = max(self.start, log.start)
+            return [], log.start
+        batches = log.read(offset, _FETCH_BYTES, self._isolation)
+        visible = []
+        for batch in (batch for batch in batches if not batch.is_control):
+            transaction = _transaction_state(log, batch)
+            if transaction == "aborted" and self._isolation == "read_committed":
+                self._aborted[range(batch.base_offset, batch.next_offset)] = batch.record_count
+            else:
+                visible.append((batch, transaction))
+        return visible, batches[-1].next_offset if batches else self.end
 
-    async def _list_offset(self, timestamp_ms: int, isolation: Isolation | None = None) -> int:
-        self._require_leader()
-        asked = self._client.list_offsets(*self.partition, timestamp_ms, isolation=isolation or self._isolation)
-        return (await self._await_with_timeout(asked)).offset
 
-    def _require_leader(self) -> int:
-        leader: int | None = self._cluster.leader(*self.partition)
-        if leader is None:
-            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.partition} has no leader")
-        return leader
+def _transaction_state(committed: CommittedLog, batch: Batch) -> TransactionState | None:
+    if not batch.is_transactional or committed.log is None:
+        return None
+    producers = committed.log.producers
+    entry = producers.entries.get(batch.producer_id)
+    first = None if entry is None else entry.transaction_start
+    if first is None or batch.base_offset < first:
+        return "aborted" if producers.transactions.is_aborted(batch.producer_id, batch.base_offset) else "committed"
+    outcome = committed.outcomes.get(first)
+    return "open" if outcome is None else "committed" if outcome.committed else "aborted"
 
-    async def _await_with_timeout[T](self, request: Awaitable[T]) -> T:
-        try:
-            async with asyncio.timeout(ANSWER_SECONDS):
-                return await request
-        except TimeoutError:
-            message = f"the leader of {self.partition} does not answer"
-            raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, message) from None
+
+def _overlap(one: range, other: range) -> int:
+    return max(0, min(one.stop, other.stop) - max(one.start, other.start))

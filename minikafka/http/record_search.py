@@ -15,17 +15,17 @@ from base64 import b64encode
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from itertools import compress, repeat
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec.structs import asdict
 
 from minikafka.broker.net.http.errors import CONFLICT, UNAVAILABLE, HttpError
-from minikafka.cluster.internals import admin_of, waits_of
+from minikafka.cluster.internals import admin_of
 from minikafka.cluster.tracing.wanted import forms_in_json
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.http.partition_reader import PartitionReader
+from minikafka.http.partition_reader import PartitionReader, TransactionState
 from minikafka.http.partition_records import describe_record
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import OffsetRangeBody, SearchBody
@@ -42,6 +42,11 @@ TRANSACTION_SECONDS = 3.0
 """How long a request waits for open transactions that hide some of its offsets."""
 
 _START_OF_DATE = re.compile(r"\d{4}-\d")
+_CONTROL_CHARACTER = re.compile(r"[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
+"""Data with one of these is binary, as in the console's `record.js`."""
+_ESCAPE = re.compile(r"\\u([0-9a-fA-F]{4})")
+_SEPARATOR = "\uffff"
+"""Unicode assigns no character to it, whereas a search can ask for a zero byte."""
 _POLL_SECONDS = 0.05
 _DECODED_RECORDS = 1_000
 _DECODED_BYTES = 256 << 10
@@ -70,44 +75,63 @@ async def search_records(call: ApiRequest) -> dict[str, Any]:
         "unavailable": [
             {"partition": number, "message": message} for number, message in sorted(search.unavailable.items())
         ],
+        "unstable": [
+            {"partition": number, "start_offset": start, "end_offset": end}
+            for number, (start, end) in sorted(search.unstable.items())
+        ],
+        "aborted": search.count_aborted(),
     }
 
 
 def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], bool]:
     """Return a function that finds a text, in any case, in what the console shows of a record."""
-    forms = dict.fromkeys(form.casefold() for form in forms_in_json(text))
+    unescaped = _ESCAPE.sub(lambda match: chr(int(match[1], 16)), text)  # the console spells out invisible characters
+    forms = dict.fromkeys(form.casefold() for form in (*forms_in_json(text), unescaped))
 
     # Only the whole word finds tombstones, or else each of its letters would.
     finds_tombstones = text.casefold() == "null"
 
     def matches(record: DecodedRecord, decoded: dict[str, Any]) -> bool:
         texts = [
-            (decoded.get("decoded_key") or {}).get("json") or _searchable_text(record.key),
-            (decoded.get("decoded_value") or {}).get("json") or _searchable_text(record.value),
-            *(f"{name}={_searchable_text(value)}" for name, value in record.headers),
+            *_searchable_forms(record.key, decoded.get("decoded_key")),
+            *_searchable_forms(record.value, decoded.get("decoded_value")),
+            *(f"{name}={form}" for name, value in record.headers for form in _searchable_forms(value)),
         ]
-        whole = "\0".join(texts).casefold()
+        whole = _SEPARATOR.join(texts).casefold()
         return any(form in whole for form in forms) or (finds_tombstones and record.value is None)
 
     return matches if text else lambda *_: True
 
 
-def _searchable_text(data: bytes | None) -> str:
+def _searchable_forms(data: bytes | None, decoded: dict[str, Any] | None = None) -> tuple[str, ...]:
+    """Return the texts that the console can show for a key or a value, as `formsOf` in its `record.js` does."""
+    if decoded and decoded.get("json"):
+        return (decoded["json"],)
     if data is None:
-        return ""
+        return ("",)
     try:
         text = data.decode()
+        is_binary = not text.isprintable() and _CONTROL_CHARACTER.search(text) is not None
     except UnicodeDecodeError:
-        return f"{data.decode(errors='replace')}\0base64 {b64encode(data).decode()}"
+        text, is_binary = data.decode(errors="replace"), True
+    if is_binary:
+        return f"base64 {b64encode(data).decode()}", text
     if "\\u" in text:  # many producers write JSON in ASCII
         with suppress(ValueError, RecursionError):
-            text += "\0" + json.dumps(json.loads(text), ensure_ascii=False)
-    return text
+            return text, json.dumps(json.loads(text), ensure_ascii=False)
+    return (text,)
 
 
 def _record_size(record: DecodedRecord) -> int:
     headers = sum(len(name) + len(value or b"") for name, value in record.headers)
     return len(record.key or b"") + len(record.value or b"") + headers
+
+
+class _Taken(NamedTuple):
+    partition: int
+    record: DecodedRecord
+    transaction: TransactionState | None
+    has_more: bool
 
 
 class _Search:
@@ -117,6 +141,7 @@ class _Search:
         spans: all offsets of each partition.
         remaining: the offsets of each partition that are not searched yet.
         unavailable: the reason for each partition that this slice cannot read.
+        unstable: the offsets from an open transaction on, in each partition that has one.
     """
 
     def __init__(self, call: ApiRequest) -> None:
@@ -128,6 +153,7 @@ class _Search:
         self.spans: dict[int, tuple[int, int]] = {}
         self.remaining: dict[int, OffsetRangeBody] = {}
         self.unavailable: dict[int, str] = {}
+        self.unstable: dict[int, tuple[int, int]] = {}
         self.results: list[dict[str, Any]] = []
         self.searched = 0
         self._transaction_deadline = asyncio.get_running_loop().time() + TRANSACTION_SECONDS
@@ -137,13 +163,17 @@ class _Search:
         """Whether all partitions of the request are unavailable, so that the same request would follow."""
         return bool(self.unavailable) and self.searched == 0 and self.spans.keys() <= self.unavailable.keys()
 
+    def count_aborted(self) -> int:
+        """Return the number of aborted records in the offsets that are searched."""
+        unread = {number: range(each.start_offset, each.end_offset or 0) for number, each in self.remaining.items()}
+        return sum(reader.count_aborted(unread.get(number, range(0))) for number, reader in self._readers.items())
+
     async def open_partition_readers(self) -> None:
         """Find the offsets to search in each partition, and read its first records."""
         body = self._body
         cluster = self._call.cluster
         topic = self._call.given["topic"]
         ranges = self._first_ranges() if body.ranges is None else body.ranges
-        await waits_of(cluster).catch_up.wait_for_leaders(topic, body.partition)
         brokers = cluster.overview(with_topics=False).brokers
         stopped = {broker.id: broker.condition for broker in brokers if broker.condition != "up"}
         for requested in ranges:
@@ -175,7 +205,11 @@ class _Search:
     async def _offsets_to_search(self, reader: PartitionReader, requested: OffsetRangeBody) -> tuple[int, int]:
         if self._body.isolation == "read_committed" and not self._body.allow_open_transactions:
             await self._wait_for_open_transactions(reader, requested)
-        start, end = self.spans[requested.partition] = await reader.offset_range()
+        log = reader.committed_log()
+        start, end = log.start, log.stable_end if self._body.isolation == "read_committed" else log.end
+        self.spans[requested.partition] = start, end
+        if log.stable_end < log.end:
+            self.unstable[requested.partition] = log.stable_end, log.end
         if requested.timestamp_ms is not None and not self._backward:
             first = await reader.offset_for_timestamp(requested.timestamp_ms)
             start = end if first is None else first
@@ -185,10 +219,10 @@ class _Search:
 
     async def _wait_for_open_transactions(self, reader: PartitionReader, requested: OffsetRangeBody) -> None:
         """Wait until no transaction hides the requested offsets; raise a 409 if one stays open."""
-        end = await reader.high_watermark()
+        end = reader.committed_log().end
         if requested.end_offset is not None:
             end = min(end, requested.end_offset)
-        while (stable := (await reader.offset_range())[1]) < end:
+        while (stable := reader.committed_log().stable_end) < end:
             if asyncio.get_running_loop().time() >= self._transaction_deadline:
                 transaction = await admin_of(self._call.cluster).describe_open_transaction(reader.partition, stable)
                 message = (
@@ -216,14 +250,14 @@ class _Search:
             heapq.heappush(self._heads, (sign * reader.records[0].timestamp_ms, partition_index))
         return bool(reader.records) or partition_index in self.unavailable
 
-    async def _take_next_records(self, max_records: int) -> list[tuple[int, DecodedRecord, bool]]:
-        """Return the next records, each with its partition and whether another one follows."""
-        taken: list[tuple[int, DecodedRecord, bool]] = []
+    async def _take_next_records(self, max_records: int) -> list[_Taken]:
+        taken: list[_Taken] = []
         size = 0
         while self._heads and len(taken) < max_records and size < _DECODED_BYTES:
             _, number = heapq.heappop(self._heads)
-            record = self._readers[number].records.popleft()
-            taken.append((number, record, await self._queue_next_record(number)))
+            reader = self._readers[number]
+            record = reader.records.popleft()
+            taken.append(_Taken(number, record, reader.transaction, await self._queue_next_record(number)))
             size += _record_size(record)
             if len(taken) % _STEP_RECORDS == 0:
                 await asyncio.sleep(0)
@@ -239,14 +273,15 @@ class _Search:
         deadline = now() + SLICE_SECONDS
         while self._heads and self.searched < SLICE_RECORDS and searched_bytes < SLICE_BYTES:
             taken = await self._take_next_records(_DECODED_RECORDS if is_filtered else body.limit)
-            in_time = [self._is_in_time(number, record) for number, record, _ in taken]
-            decoded = await self._decode([record for _, record, _ in compress(taken, in_time)])
-            for (number, record, has_more), is_in_time in zip(taken, in_time, strict=True):
+            in_time = [self._is_in_time(each.partition, each.record) for each in taken]
+            decoded = await self._decode([each.record for each in compress(taken, in_time)])
+            for (number, record, transaction, has_more), is_in_time in zip(taken, in_time, strict=True):
                 self._mark_searched(number, record.offset, has_more=has_more)
                 searched_bytes += _record_size(record)
                 forms = next(decoded) if is_in_time else ()
                 if any(matches(record, form) for form in forms):
-                    self.results.append({"partition": number, **describe_record(record), **forms[0]})
+                    place = {"partition": number, **describe_record(record), "transaction": transaction}
+                    self.results.append(place | forms[0])
                     found_bytes += _record_size(record)
                     if len(self.results) == body.limit or found_bytes >= RESPONSE_BYTES:
                         return
@@ -266,8 +301,8 @@ class _Search:
         if not self._body.decode:
             return repeat(({},))
         schemas = self._call.server.schemas
-        forms = [await schemas.decode_records(records)]
-        if _START_OF_DATE.search(self._body.text):
+        forms = [await schemas.decode_records(records, dates_as_text=self._body.dates_as_text)]
+        if not self._body.dates_as_text and _START_OF_DATE.search(self._body.text):
             forms.append(await schemas.decode_records(records, dates_as_text=True))
         return zip(*forms, strict=True)
 

@@ -103,7 +103,9 @@ async def get_replica_record(call: ApiRequest) -> dict[str, Any]:
             for record in (record for record in records if record.offset == offset):
                 found = describe_record(record) | {"leader_epoch": batch.leader_epoch, "content": _content_of(batch)}
                 if call.given["decode"] and not batch.is_control:
-                    found |= (await call.server.schemas.decode_records([record]))[0]
+                    found |= (
+                        await call.server.schemas.decode_records([record], dates_as_text=call.given["dates_as_text"])
+                    )[0]
                 return found
             await asyncio.sleep(0)
     message = f"broker {broker} has no record at offset {offset} of {name}; the route of all replicas shows its log"

@@ -122,6 +122,7 @@ class ReplicaRecordQuery(Fields):
 
     offset: Annotated[Count, openapi_description("Offset of the record.")]
     decode: Annotated[bool, openapi_description("Decode the key and the value with their schemas.")] = False
+    dates_as_text: Annotated[bool, openapi_description("Decode an Avro date as 2030-12-31.")] = False
 
 
 class ReplicaRecordBody(RecordBody, kw_only=True):

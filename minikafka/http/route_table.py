@@ -93,7 +93,8 @@ _READING = (
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
           "hello, with the current state; then state, leader, isr, replicas, watermark or offsets, "
           "broker, controller, quorum, topic_created, topic_deleted, partition, heal, fault, "
-          "injection, truncation, loss, retention, producer, order, commit, rebalance, transaction, expiry and race.",
+          "injection, rule, truncation, loss, retention, producer, order, commit, rebalance, transaction, expiry "
+          "and race.",
           get_events, kind="events", query=structs.EventsQuery),
     Route("GET", "/v1/openapi.json", "openapi", "Get this OpenAPI document.", get_openapi),
     Route("GET", "/metrics", "metrics", "Get metrics for Prometheus.", views.get_metrics,

@@ -235,7 +235,7 @@ class EventsQuery(Fields):
     offsets: Annotated[
         bool, openapi_description("One offsets event for all replicas that changed, not watermark events.")
     ] = False
-    past: Annotated[bool, openapi_description("At most 5,000 earlier events come before hello.")] = False
+    past: Annotated[bool, openapi_description("The latest earlier events come before hello.")] = False
     state: Annotated[bool, openapi_description("A state event repeats hello whenever its content changes.")] = False
 
 
@@ -319,6 +319,8 @@ FaultBody = defstruct(
         ("id", Count),
         ("fired", Annotated[Count, openapi_description("Number of requests that it has changed.")]),
         *((rule_field.name, rule_field.type) for rule_field in fields(NewFaultBody)),
+        ("selection", Annotated[str, openapi_description("The requests that it applies to, in words.")]),
+        ("effect", Annotated[str, openapi_description("What happens to them, in words.")]),
     ],
     bases=(Fields,),
 )
@@ -361,6 +363,7 @@ class RequestsBody(Fields):
     """Requests of clients, the newest last."""
 
     requests: list[RecordedRequestBody]
+    waiting: Annotated[list[RecordedRequestBody], openapi_description("Those that a fault holds or delays now.")]
 
 
 class RequestsQuery(Fields):
@@ -518,6 +521,7 @@ class SearchBody(Fields):
         bool, openapi_description("End before a transaction that stays open, instead of failing.")
     ] = False
     decode: Annotated[bool, openapi_description("Decode keys and values with their schemas.")] = True
+    dates_as_text: Annotated[bool, openapi_description("Decode an Avro date as 2030-12-31.")] = False
 
     def __post_init__(self) -> None:
         if self.offset is not None and self.timestamp_ms is not None:
@@ -533,6 +537,9 @@ class FoundRecordBody(RecordBody, kw_only=True):
     """A stored record with its partition."""
 
     partition: Id
+    transaction: Annotated[
+        Literal["committed", "aborted", "open"] | None, openapi_description("Null if it is part of none.")
+    ]
 
 
 class UnavailableBody(Fields):
@@ -552,6 +559,10 @@ class FoundBody(Fields):
     unavailable: Annotated[
         list[UnavailableBody], openapi_description("This request could not read these; they remain.")
     ]
+    unstable: Annotated[
+        list[OffsetRangeBody], openapi_description("From an open transaction on; read_committed leaves these out.")
+    ]
+    aborted: Annotated[Count, openapi_description("Number of aborted records that this request has left out.")]
 
 
 class SchemaChoiceBody(Fields):

@@ -53,12 +53,12 @@ async def _sample_keys(cluster: AsyncCluster, topic: str, count: int) -> set[tup
                 if cluster.leader(topic, number) not in running:
                     continue
                 reader = PartitionReader(cluster, TopicPartition(topic, number), "read_uncommitted")
-                start, end = await reader.offset_range()
-                reader.set_offset_range(max(start, end - write_rules.SAMPLE_RECORDS), end)
+                log = reader.committed_log()
+                reader.set_offset_range(max(log.start, log.end - write_rules.SAMPLE_RECORDS), log.end)
                 while await reader.fill_buffer(backward=False):
                     if key := reader.records.popleft().key:
                         sample.add((key, number))
-                sampled += start < end
+                sampled += log.start < log.end
                 if sampled == write_rules.SAMPLE_PARTITIONS:
                     break
     return sample

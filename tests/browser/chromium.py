@@ -22,13 +22,13 @@ ARGUMENTS = (
 
 
 @contextmanager
-def running_chromium() -> Iterator[Any]:
+def running_chromium(*more_arguments: str) -> Iterator[Any]:
     from playwright.sync_api import sync_playwright  # only `make browser` installs it
 
     if not Path(CHROMIUM).exists():
         raise FileNotFoundError(f"there is no browser at {CHROMIUM}; MINIKAFKA_CHROMIUM names another")
     with (
         sync_playwright() as playwright,
-        playwright.chromium.launch(executable_path=CHROMIUM, args=list(ARGUMENTS)) as browser,
+        playwright.chromium.launch(executable_path=CHROMIUM, args=[*ARGUMENTS, *more_arguments]) as browser,
     ):
         yield browser

@@ -104,3 +104,26 @@ def shot(page: Any) -> Callable[[str], None]:
             page.screenshot(path=Path(SHOTS, f"{name}.png"))
 
     return take
+
+
+@pytest.fixture
+def shots(page: Any) -> Callable[[str], None]:
+    """Take pictures of the whole page at the widths of a laptop and of a phone."""
+
+    def take(name: str) -> None:
+        if SHOTS is not None:
+            size = page.viewport_size
+            for width in (1280, 390):
+                page.set_viewport_size({"width": width, "height": 700})
+                page.wait_for_timeout(600)  # History draws a few times a second
+                page.screenshot(path=Path(SHOTS, f"{name}-{width}.png"), full_page=True)
+            page.set_viewport_size(size)
+
+    return take
+
+
+@pytest.fixture
+def failed_requests(complaints: list[str]) -> Iterator[None]:
+    """Allow requests to fail. The browser logs each of them."""
+    yield
+    complaints[:] = [said for said in complaints if "Failed to load resource" not in said]

@@ -123,7 +123,7 @@ def test_only_a_broker_with_frozen_metadata_is_marked_stale_and_offers_thaw(page
         expect(card(page, 2).get_by_text("stale metadata")).to_be_hidden()
 
 
-def test_page_without_a_connection_says_so_and_another_cluster_clears_it(
+def test_page_without_a_connection_says_so_and_follows_another_cluster(
     page: Any, complaints: list[str], shot: Callable[[str], None]
 ) -> None:
     with running("--topic", "orders") as up:
@@ -140,9 +140,8 @@ def test_page_without_a_connection_says_so_and_another_cluster_clears_it(
     page.click('.views [href^="#history"]')
     expect(page.locator(GAP)).to_have_count(1)
     with running("--topic", "payments", "--brokers", "1", "--http-port", up.url.rpartition(":")[2]):
-        expect(page.locator("#history-partition option")).to_have_text(["payments-0"])
-        expect(page.locator("#history-drawing")).not_to_contain_text(re.compile("broker 2|not connected"))
-        expect(page.locator("#timeline")).not_to_contain_text("orders")
+        expect(page.locator("#history-partition option")).to_have_text(["orders-0", "payments-0"])
+        expect(count(page, "Brokers")).to_have_text("1/1 up")
         expect(page.locator("#quorum")).to_be_hidden()
         leave(page)
     forget_network_errors(complaints)

@@ -27,6 +27,7 @@ from minikafka.broker.requests.request_parts import ResourceRef, remove_resource
 from minikafka.broker.requests.response_errors import INJECTED, build_error_response, has_error_field_for, merge_errors
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.wire.codec import RequestHeader
 from minikafka.core.wire.message_fields import replace_fields, with_throttle_ms
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
@@ -157,6 +158,16 @@ class FaultInjector:
         return later
 
     async def _run_with_delays(self, faulty: FaultyRequest) -> Any:
+        context, key = faulty.context, object()
+        header = RequestHeader(faulty.api_key, context.api_version, 0, context.client_id, 0)
+        received = (0, self._broker.clock.wall_ms(), self._broker.node_id, header, faulty.request)
+        self._rules.waiting[key] = (*received, None, faulty.injection.faults, 0, context.appends, 0)
+        try:
+            return await self._wait_and_run(faulty)
+        finally:
+            del self._rules.waiting[key]
+
+    async def _wait_and_run(self, faulty: FaultyRequest) -> Any:
         await self._wait_for_delays_and_holds(faulty.injection, after_handler=False)
         for fault in faulty.injection.faults_holding_request(after_handler=False):
             if fault.drops_held:

@@ -10,11 +10,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Literal
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
+
+if TYPE_CHECKING:
+    from minikafka.broker.requests.request_journal import Entry
+
+type RuleChange = Literal["added", "spent", "removed"]
+type RuleListener = Callable[[ActiveFault, RuleChange], None]
 
 # Requests that ask for topics or partitions without naming them all.
 _OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
@@ -158,19 +165,24 @@ class FaultRules:
     Args:
         generator: returns the random numbers of a rule, by the rule's name.
         on_first_firing: gets a rule, with the broker and the client id of the first request that it hits.
+        listeners: each gets a rule when it becomes active, and when it stops being active.
 
     Attributes:
         active: the rules that can still fire.
         spent: the latest rules that have reached their limit, until they are removed.
+        waiting: the requests that a rule holds or delays now, oldest first. The journal gets them with their response.
     """
 
     def __init__(
         self,
         generator: Callable[[str], Callable[[], float]],
         on_first_firing: Callable[[FaultRule, int, str | None], None] | None = None,
+        listeners: Sequence[RuleListener] = (),
     ) -> None:
         self.active: tuple[ActiveFault, ...] = ()
         self.spent: tuple[ActiveFault, ...] = ()
+        self.waiting: dict[object, Entry] = {}
+        self._listeners = listeners
         self._ended_unfired: tuple[ActiveFault, ...] = ()
         self._on_first_firing = on_first_firing
         self._generator = generator
@@ -186,16 +198,22 @@ class FaultRules:
         draw = self._generator(f"fault:{self._count}")
         fault = ActiveFault(rule, self._count, draw, remove or self.remove)
         self.active = (*self.active, fault)
+        self._report_change(fault, "added")
         return fault
 
     def put_back(self, fault: ActiveFault, progress: tuple[int, int]) -> None:
         """Apply a removed rule again, as it was at an earlier moment."""
+        if fault in self.active:
+            self._report_change(fault, "removed")
         fault.resume_from(progress, self._generator(f"fault:{fault.number}"))
         self.active = (*(other for other in self.active if other is not fault), fault)
         self.spent = tuple(other for other in self.spent if other is not fault)
+        self._report_change(fault, "added")
 
     def remove(self, fault: ActiveFault) -> None:
         """Remove a rule, and release the requests that it holds."""
+        if fault in self.active:
+            self._report_change(fault, "removed")
         self.active = tuple(other for other in self.active if other is not fault)
         self.spent = tuple(other for other in self.spent if other is not fault)
         if fault.must_fire:
@@ -262,6 +280,12 @@ class FaultRules:
         if spent := [fault for fault in self.active if fault.exhausted and not fault.rule.hold]:
             self.active = tuple(fault for fault in self.active if fault not in spent)
             self.spent = (*self.spent, *spent)[-_SPENT_MAX:]
+            for fault in spent:
+                self._report_change(fault, "spent")
+
+    def _report_change(self, fault: ActiveFault, change: RuleChange) -> None:
+        for listener in self._listeners:
+            listener(fault, change)
 
     def _report_if_first_firing(self, fault: ActiveFault, broker: int, client_id: str | None) -> None:
         if fault.firings == 1 and self._on_first_firing is not None:

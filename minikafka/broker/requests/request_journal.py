@@ -26,7 +26,7 @@ from minikafka.core.wire.produce import ProduceRequest
 
 if TYPE_CHECKING:
     from minikafka.broker.clients.write import Append
-    from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
+    from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, RuleListener
 
 ENTRIES_MAX = 5_000
 """Requests that each section of the journal keeps."""
@@ -280,12 +280,14 @@ class ClientTraffic:
     Attributes:
         rules: None until the first rule is added, so that most clusters never import them.
         rules_added: the number of rules so far, including those that were removed.
+        rule_listeners: the `listeners` of the rules.
     """
 
     def __init__(self) -> None:
         self.journal = RequestJournal()
         self.rules: FaultRules | None = None
         self.rules_added = 0
+        self.rule_listeners: list[RuleListener] = []
 
     def record_refusal(
         self, broker: int, wall_ms: Callable[[], int], client_id: str | None, reason: str, frame: memoryview | None

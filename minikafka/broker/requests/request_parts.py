@@ -14,6 +14,8 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.fetch import FetchRequest
 from minikafka.core.wire.message_fields import field_names, replace_fields
 from minikafka.core.wire.produce import ProduceRequest
+from minikafka.core.wire.schemas import EntityClass, request_class, schema_fields
+from minikafka.core.wire.versions import SERVED, ApiKey
 
 _GROUP, _TRANSACTION, _TOPIC, _TOPIC_ID, _PARTITION = range(5)
 
@@ -102,6 +104,21 @@ def topics_named_in(request: Any, response: Any) -> list[str | int]:
             read = [t for t in response.responses if any(getattr(p, "acquired_records", ()) for p in t.partitions)]
             labels += [topic.topic_id for topic in read]
     return [label if isinstance(label, str) else label.int for label in labels if label]
+
+
+def can_name_topics(api: ApiKey) -> bool:
+    """Return False if `resources_named_in` finds no topic in any request of an API."""
+    served = SERVED[api]
+    return any(_has_topic_field(request_class(api, version)) for version in range(served.max, served.min - 1, -1))
+
+
+def _has_topic_field(struct: EntityClass) -> bool:
+    return any(
+        (ID_FIELDS | _ID_ARRAYS).get(item.name) in (_TOPIC, _TOPIC_ID)
+        or item.name == "resource_name"
+        or (item.struct is not None and item.name not in _OTHERS and _has_topic_field(item.struct))
+        for item in schema_fields(struct)
+    )
 
 
 def remove_resources[M](message: M, should_remove: Callable[[ResourceRef], bool]) -> tuple[M, bool]:

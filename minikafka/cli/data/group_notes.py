@@ -37,7 +37,7 @@ def explain_group(command: str, clients: ClusterClients, group: Group) -> None:
     except CommandFailed as error:
         print_to_stderr(f"{command}: missed records and likely causes are unknown: {error}")
         return
-    _show_notes(label_causes([cause for cause in causes if cause not in shown], doubts))
+    _show_notes(label_causes([cause for cause in causes if not cause.startswith(tuple(shown))], doubts))
 
 
 def _find_http_api(command: str, clients: ClusterClients) -> str:

@@ -8,7 +8,7 @@ from urllib.parse import urlencode
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_text
 from minikafka.cli.terminal.text import Harm
-from minikafka.core.base.words import format_count, name_some
+from minikafka.core.base.words import escape_control_characters, format_count, name_some
 from minikafka.system import join_shell_command
 
 _NOTES_MAX = 10
@@ -36,7 +36,12 @@ def mention_missed_records(
         return []
     if offline := [name for name in answer.get("offline", ()) if topic in (None, name.rpartition("-")[0])]:
         print_to_stderr(f"Missed records are unknown in {name_some(offline)}, for lack of a running leader.")
-    totals = [(total["group_id"], total["text"]) for total in answer["totals"] if topic in (None, total["topic"])]
+    # `lost` without a group reports only what is certain.
+    found = [*answer["totals"], *(() if group is None else answer.get("uncertain", ()))]
+    totals = [(total["group_id"], total["text"]) for total in found if topic in (None, total["topic"])]
+    for doubt in () if group is None else answer.get("doubts", ()):
+        if doubt["uncertainty"]:
+            print_to_stderr(escape_control_characters(f"Missed records are uncertain: {doubt['uncertainty']}."))
     if not totals:
         return []
     if is_stdout_terminal():

@@ -87,7 +87,9 @@ class RequestFaults:
         rules = self._traffic.rules
         if rules is None:
             rules = self._traffic.rules = FaultRules(
-                lambda name: self._seeds.new_generator(name).random, partial(record_first_firing, self._events)
+                lambda name: self._seeds.new_generator(name).random,
+                partial(record_first_firing, self._events),
+                self._traffic.rule_listeners,
             )
         self._traffic.rules_added += 1
         added = rules.add(rule, lambda fault: self._run(rules.remove, fault))

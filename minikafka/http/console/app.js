@@ -1,9 +1,11 @@
 // Start of the console: events update the model, and the page shows the model.
 
 import { ignoreRepeats } from "./actions.js";
+import { adviseOnQuorum } from "./advice.js";
 import * as api from "./api.js";
 import { drawBrokers, loadBrokerFaults, startLinks } from "./brokers.js";
 import { Causes } from "./causes.js";
+import { Continuity } from "./continuity.js";
 import { startDialogs } from "./dialogs.js";
 import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
@@ -25,15 +27,17 @@ import { Transactions } from "./transactions.js";
 const NARROW = "(max-width: 68rem)";
 const VIEWS = ["cluster", "replicas", "records", "groups", "transactions", "schemas", "configs", "acls", "requests", "history", "events"];
 const RETRY_MS = [300, 1_000, 2_000, 4_000];
-const SILENCE_MS = 40_000; // the server sends a ping every 15 s
+const SILENCE_MS = 7_000; // the server sends a ping every 2 s
 const TICK_MS = 1_000;
 const MEASURES_MAX = 500;
 const SLICE_MS = 12;
 const DISCONNECTED = "there is no connection to the cluster, so this page is out of date; is minikafka still running?";
+const SILENT = `the cluster has not responded for ${SILENCE_MS / 1_000} s, so this page is out of date; is its process suspended or overloaded?`;
 const PAUSED = `this page is out of date, because only ${LIVE_TABS_MAX} tabs of the console can be live at once. Click it to continue.`;
 
 const model = new Model();
-const timeline = new Timeline();
+const timeline = new Timeline(model);
+const continuity = new Continuity();
 const losses = new Losses();
 const causes = new Causes(paintSoon);
 const partitions = new Partitions(model);
@@ -43,7 +47,7 @@ const asking = {
   replicas: new Replicas(model),
   groups: new Groups(),
   transactions: new Transactions(),
-  requests: new Requests(),
+  requests: new Requests(model),
   schemas: schemasView(model),
   configs: configsView(model),
   acls: aclsView(),
@@ -54,6 +58,7 @@ let shape = -1;
 let waiting = false;
 let measured = 0;
 let slice = 0;
+let isSilent = false; // the last stream has ended because nothing arrived
 let connection = new AbortController(); // aborting it ends the stream, or the wait for the next one
 const reconnect = () => connection.abort();
 const tabs = new Tabs(reconnect);
@@ -109,8 +114,9 @@ function drawCounts() {
 }
 
 function drawWarning() {
-  const isOutOfDate = model.connection > 0 && !model.connected;
-  const warning = isOutOfDate ? (tabs.mayListen ? DISCONNECTED : PAUSED) : model.quorumProblem && `${model.quorumProblem}.`;
+  const isOutOfDate = (model.connection > 0 || isSilent) && !model.connected;
+  const whyOutOfDate = tabs.mayListen ? (isSilent ? SILENT : DISCONNECTED) : PAUSED;
+  const warning = isOutOfDate ? whyOutOfDate : model.quorumProblem && `${model.quorumProblem}. ${adviseOnQuorum(model)}`.trim();
   setAttribute(document.body, "data-disconnected", isOutOfDate);
   byId("quorum").hidden = !warning;
   setText(byId("quorum"), warning ? `Warning: ${warning}` : "");
@@ -125,9 +131,10 @@ function showStatus(text, tone) {
 
 /** Apply events in slices, so that typing and scrolling stay responsive. */
 async function applyEvents(piece) {
+  continuity.add(piece);
   clusterHistory.add(piece);
   for (const [kind, data] of piece) {
-    model.apply(kind, data);
+    if (kind !== "hello") model.apply(kind, data);
     if (performance.now() - slice > SLICE_MS) await yieldToBrowser();
   }
   timeline.add(piece);
@@ -165,8 +172,10 @@ async function readStream(signal, connected) {
         const at = piece.findIndex(([kind]) => kind === "hello");
         for (const event of piece.splice(0, at < 0 ? piece.length : at)) past.push(event);
         if (at < 0) continue;
-        clusterHistory.connect(past, piece[0][1]);
-        timeline.restart(past);
+        const missed = continuity.resume(past, piece[0][1]);
+        model.apply(...piece[0]); // the events name nodes by their role
+        clusterHistory.connect(missed);
+        timeline.add(missed);
         connected();
         showStatus("live", "good");
         loadBrokerFaults().then(() => drawBrokers(model), () => {});
@@ -175,6 +184,7 @@ async function readStream(signal, connected) {
     }
   } finally {
     clearTimeout(silence);
+    isSilent = silent.signal.aborted;
     disconnect();
   }
 }
@@ -198,7 +208,7 @@ async function listen() {
       continue;
     }
     if (error?.status === 403) notice(errorText(error), "bad");
-    showStatus("disconnected; reconnecting", "bad");
+    showStatus(isSilent ? "not responding" : "disconnected; reconnecting", "bad");
     const wait = RETRY_MS[Math.min(tries, RETRY_MS.length - 1)];
     await Promise.race([interrupted, new Promise((resolve) => { setTimeout(resolve, wait); })]);
   }
@@ -221,6 +231,7 @@ function route() {
     if (link.hash === `#${named}`) link.lastVisit = location.hash;
   }
   if (view === "records") records.open();
+  if (view === "history") clusterHistory.open();
   asking[view]?.open?.();
   paintSoon();
 }

@@ -1,15 +1,15 @@
-// The brokers with their states and buttons, and the links between them.
+// The brokers and dedicated controllers with their states and buttons, and the links between them.
 
 import { act } from "./actions.js";
 import * as api from "./api.js";
 import { confirmAction, openDialog } from "./dialogs.js";
-import { byId, formatCount, flash, h, syncChildren, pill, setAttribute, setText } from "./dom.js";
+import { byId, capitalize, formatCount, flash, h, syncChildren, pill, setAttribute, setText } from "./dom.js";
 import { makeMenu } from "./menu.js";
 import { brokerTarget } from "./targets.js";
 
 const COMMON_FAULTS = ["stop", "crash", "restart", "pause", "resume"];
 const LINK_WORDS = { partition: "cut", set_link: "slow" };
-const CHIPS_MAX = 8;
+const FOR_CLIENTS = ["freeze-metadata", "thaw-metadata"]; // a dedicated controller has no clients
 const SIDES = ["a", "b"];
 let faults = [];
 
@@ -28,27 +28,28 @@ export function brokerStatus(broker) {
   return ["up", "good"];
 }
 
-/** Draw all brokers. */
+/** Draw all nodes. */
 export function drawBrokers(model) {
   const leads = new Map();
   for (const partition of model.partitions()) leads.set(partition.leader, (leads.get(partition.leader) ?? 0) + 1);
-  const items = model.brokerIds().map((id) => [id, id]);
+  const items = model.nodeIds().map((id) => [model.nodeName(id), id]);
+  setText(byId("brokers-title"), model.controllers.size > 0 ? "Brokers and controllers" : "Brokers");
   syncChildren(byId("brokers"), items, makeBroker, (card, id) => {
     fillBroker(card, model, id, leads.get(id) ?? 0);
   });
   drawNetworkFaults(model);
 }
 
-function makeBroker(id) {
+function makeBroker(id, name) {
   const parts = {
     state: pill(""),
     controller: pill("controller", "accent"),
     frozen: pill("stale metadata", "warn"),
     address: h("span"),
     leads: h("span"),
-    faults: makeFaults(id),
+    faults: makeFaults(id, name),
   };
-  const title = h("h3", {}, `Broker ${id}`);
+  const title = h("h3", {}, capitalize(name));
   const card = h("li", { class: "broker", "data-broker": id },
     h("div", { class: "head" }, title, parts.controller, parts.state),
     h("div", { class: "facts" }, parts.leads, parts.address, parts.frozen),
@@ -58,47 +59,48 @@ function makeBroker(id) {
 }
 
 function fillBroker(card, model, id, leads) {
-  const broker = model.brokers.get(id);
+  const broker = model.node(id);
   const { parts } = card;
   const [word, tone] = brokerStatus(broker);
   setAttribute(card, "data-tone", tone);
   setAttribute(card, "data-state", broker.state);
   if (setText(parts.state, word) && card.isConnected) flash(card);
   setAttribute(parts.state, "data-tone", tone);
+  setText(parts.controller, broker.isController ? "active" : "controller");
   parts.controller.hidden = !model.connected || model.controller !== id;
   parts.frozen.hidden = !broker.frozen;
-  parts.leads.hidden = !model.connected || model.whyTopicsAreUnknown !== null;
+  parts.leads.hidden = broker.isController || !model.connected || model.whyTopicsAreUnknown !== null;
   setText(parts.leads, `leads ${formatCount(leads, "partition")}`);
-  setText(parts.address, broker.host === null ? "" : `${broker.host}:${broker.port}`);
+  setText(parts.address, broker.isController ? "keeps the metadata, and serves no clients" : broker.host === null ? "" : `${broker.host}:${broker.port}`);
   fillFaults(parts.faults, id, broker);
 }
 
 /** Make the element for the buttons of a broker's faults. */
-export function makeFaults(id) {
-  const [more, menu] = makeMenu({ "aria-label": `More faults of broker ${id}` });
+export function makeFaults(id, name = `broker ${id}`) {
+  const [more, menu] = makeMenu({ "aria-label": `More faults of ${name}` });
   const buttons = h("div", { class: "acts grow" });
-  return Object.assign(h("div", { class: "head faults" }, buttons, more, menu), { parts: { buttons, menu } });
+  return Object.assign(h("div", { class: "head faults" }, buttons, more, menu), { parts: { buttons, menu, name } });
 }
 
 /** Show the faults that a broker in this state can have. */
-export function fillFaults(element, id, { state, frozen }) {
-  const { buttons, menu } = element.parts;
+export function fillFaults(element, id, { state, frozen, isController }) {
+  const { buttons, menu, name } = element.parts;
   const hadFocus = element.contains(document.activeElement);
-  const needless = frozen ? "freeze-metadata" : "thaw-metadata";
-  const applies = ({ route, states }) => states.includes(state) && route !== needless;
+  const needless = isController ? FOR_CLIENTS : [frozen ? "freeze-metadata" : "thaw-metadata"];
+  const applies = ({ route, states }) => states.includes(state) && !needless.includes(route);
   const all = faults.filter(applies).map((fault) => [fault.route, fault]);
   element.hidden = all.length === 0;
   const isCommon = ([route]) => COMMON_FAULTS.includes(route);
-  syncChildren(buttons, all.filter(isCommon), (fault) => makeFaultButton(id, fault), () => {});
-  syncChildren(menu, all.filter((item) => !isCommon(item)), (fault) => makeFaultButton(id, fault), () => {});
+  syncChildren(buttons, all.filter(isCommon), (fault) => makeFaultButton(id, name, fault), () => {});
+  syncChildren(menu, all.filter((item) => !isCommon(item)), (fault) => makeFaultButton(id, name, fault), () => {});
   // A fault replaces its own button, and the keyboard must not lose its place.
   if (hadFocus && !element.contains(document.activeElement)) buttons.firstElementChild?.focus();
 }
 
-function makeFaultButton(id, { label, route, summary, erases }) {
-  const title = `${label} broker ${id}`;
+function makeFaultButton(id, name, { label, route, summary, erases }) {
+  const title = `${label} ${name}`;
   const save = () => api.post(`v1/brokers/${id}/${route}`);
-  const click = () => (erases ? confirmAction({ title, about: summary, yes: label, target: brokerTarget(id), save }) : act(title, save));
+  const click = () => (erases ? confirmAction({ title, about: summary, yes: label, target: brokerTarget(id, name), save }) : act(title, save));
   return h("button", { type: "button", title: summary, "data-act": route, "aria-label": title, click }, label);
 }
 
@@ -111,7 +113,6 @@ function drawNetworkFaults(model) {
       formatLinks(active.filter((fault) => fault.name === name)).map((link) => `${link} ${word}`)),
     ...active.filter((fault) => !(fault.name in LINK_WORDS)).map((fault) => fault.text),
   ];
-  if (chips.length > CHIPS_MAX) chips.splice(CHIPS_MAX, Infinity, `and ${chips.length - CHIPS_MAX} more`);
   const items = chips.map((text) => [text, text]);
   for (const list of document.querySelectorAll(".cuts")) syncChildren(list, items, () => pill("", "bad"), setText);
   for (const button of document.querySelectorAll(".heal")) button.disabled = active.length === 0;
@@ -150,8 +151,8 @@ export function startLinks(model) {
 function fillSides(model, signal) {
   const dialog = byId("cut-dialog");
   for (const side of SIDES) {
-    byId(`side-${side}`).replaceChildren(...model.brokerIds().map((id) =>
-      h("label", { class: "check" }, h("input", { type: "checkbox", value: id }), `Broker ${id}`)));
+    byId(`side-${side}`).replaceChildren(...model.nodeIds().map((id) =>
+      h("label", { class: "check" }, h("input", { type: "checkbox", value: id }), capitalize(model.nodeName(id)))));
   }
   const check = () => {
     const [a, b] = SIDES.map(checkedBrokers);

@@ -27,7 +27,7 @@ export class Causes {
     this.#next = Infinity;
     try {
       const { causes, doubts } = await api.get("v1/summary");
-      this.#draw(causes, doubts[0]);
+      this.#draw(causes, doubts.join("; ") || undefined);
     } catch (error) {
       // The status beside the title shows a lost connection.
       if (error.status !== 401 && error.name !== "NOT CONNECTED") this.#draw([], `the request failed: ${errorText(error)}`);

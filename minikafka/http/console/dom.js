@@ -1,7 +1,7 @@
 // Helpers for elements and text. They never turn data into markup.
 
 const UNSEEN = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
-const NUMBERS = ["Committed", "High watermark", "Lag", "New offset", "Versions", ""];
+const NUMBERS = ["Committed", "High watermark", "Lag", "New offset", "Versions", "Records", ""];
 const LONG_WORD = /\S{25}/;
 const NUMBER = new Intl.NumberFormat("en");
 const CLOCK = new Intl.DateTimeFormat("en-GB", {
@@ -18,7 +18,7 @@ export function byId(id) {
 }
 
 /** Escape control characters, and those that change the direction of the text after them. */
-function escapeControls(text) {
+export function escapeControls(text) {
   return text.replace(UNSEEN, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
@@ -126,6 +126,10 @@ export function fillTable(table, [heads, rows]) {
 /** Show a table in the element with this id; nothing without rows. */
 export function showTable(id, heads, rows) {
   syncChildren(byId(id), rows.length === 0 ? [] : [["all", [heads, rows]]], makeTable, fillTable);
+}
+
+export function capitalize(text) {
+  return text[0].toUpperCase() + text.slice(1);
 }
 
 /** Format a number; a dash for null. */

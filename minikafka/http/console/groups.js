@@ -3,12 +3,14 @@
 import * as api from "./api.js";
 import { deleteGroup } from "./dialogs.js";
 import { byId, count, formatCount, duration, fillTable, h, syncChildren, makeTable, pill, setAttribute, setText, showLine } from "./dom.js";
+import { fillMissed, loadMissedRanges, makeMissed } from "./missed.js";
 import { Refresher } from "./refresher.js";
 import { errorText } from "./notices.js";
 import { openReset } from "./reset.js";
 
 const TONES = { Stable: "good", Empty: "plain", Dead: "bad" };
 const ROWS_MAX = 500;
+const SHARE_NOTE = "A share group commits no offsets. For its lag, run kafka-share-groups.sh --describe.";
 
 export class Groups {
   #refresher = new Refresher(() => this.#load(), (error) => {
@@ -22,13 +24,23 @@ export class Groups {
 
   async #load() {
     const paths = ["v1/groups", "v1/groups/lag", "v1/groups/missed-totals"];
-    const [{ groups, problem }, lag, { totals }] = await Promise.all(paths.map((path) => api.get(path)));
+    const [{ groups, problem }, lag, { totals, uncertain, doubts }] = await Promise.all(paths.map((path) => api.get(path)));
+    const about = countText(groups.length, "group", problem);
+    // The brokers remember what a group has missed even if its coordinator is away, or has removed it.
+    for (const name of new Set([...totals, ...uncertain].map((total) => total.group_id))) {
+      if (groups.some((group) => group.group_id === name)) continue;
+      groups.push({ group_id: name, isListed: false, members: [], offsets: [] });
+    }
     const samples = new Map(lag.groups.map((group) => [group.group_id, group.samples]));
     for (const group of groups) {
       group.samples = samples.get(group.group_id) ?? [];
-      group.missed = totals.filter((total) => total.group_id === group.group_id);
+      const isOwn = (entry) => entry.group_id === group.group_id;
+      group.missed = { certain: totals.filter(isOwn), uncertain: uncertain.filter(isOwn), doubt: doubts.find(isOwn) };
     }
-    showLine("groups-about", countText(groups.length, "group", problem));
+    for (const group of groups) {
+      if (byId("groups").byKey?.get(group.group_id)?.open) await loadMissedRanges(group);
+    }
+    showLine("groups-about", about);
     syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
   }
 }
@@ -42,26 +54,24 @@ export function countText(number, noun, problem) {
 function makeGroup(group) {
   const parts = {
     state: pill(""),
-    missed: pill(""),
-    causes: h("ul", { class: "missed" }),
+    missed: makeMissed(),
     lag: h("span", { class: "lag" }),
     spark: makeChart("spark"),
     chart: makeChart("chart"),
     course: h("p", { class: "about grow" }),
     facts: h("span", { class: "about" }),
+    reset: h("button", { type: "button", click: () => openReset({ group: group.group_id, topic: card.group.offsets[0]?.topic }) }, "Reset offsets…"),
+    remove: h("button", { type: "button", click: () => deleteGroup(group.group_id) }, "Delete…"),
     inside: h("div", { class: "inside" }),
+    unlisted: h("p", { class: "about inside" }),
   };
   const card = h("details", { class: "group", "data-group": group.group_id },
-    h("summary", {}, h("strong", {}, group.group_id), parts.state, parts.missed, parts.facts, parts.spark, parts.lag),
+    h("summary", {}, h("strong", {}, group.group_id), parts.state, parts.missed.labels, parts.facts, parts.spark, parts.lag),
     h("div", { class: "inside" },
-      parts.causes,
-      h("div", { class: "bar end" }, parts.course, group.type === "share" ? null : h("button", {
-        type: "button", click: () => openReset({ group: group.group_id, topic: card.group.offsets[0]?.topic }),
-      }, "Reset offsets…"), h("button", {
-        type: "button", click: () => deleteGroup(group.group_id),
-      }, "Delete…")),
+      parts.missed.details,
+      h("div", { class: "bar end" }, parts.course, parts.reset, parts.remove),
       parts.chart),
-    parts.inside);
+    parts.inside, parts.unlisted);
   card.parts = parts;
   card.addEventListener("toggle", () => fillInside(card));
   return card;
@@ -69,17 +79,20 @@ function makeGroup(group) {
 
 function fillGroup(card, group) {
   const { parts } = card;
+  const isShare = group.type === "share";
   card.group = group;
   const lags = group.offsets.map((offset) => offset.lag);
   // As in `sum_lags`, a backlog does not cancel out an offset beyond the end of a log.
   const beyond = lags.filter((value) => value < 0);
   const lag = (beyond.length > 0 ? beyond : lags).reduce((sum, value) => sum + value, 0);
-  setText(parts.state, group.state);
+  setText(parts.state, group.state ?? "");
   setAttribute(parts.state, "data-tone", TONES[group.state] ?? "warn");
-  fillMissed(parts, group.missed);
+  fillMissed(parts.missed, group);
   const facts = [group.type, formatCount(group.members.length, "member"), `coordinator ${group.coordinator}`];
-  setText(parts.facts, facts.join(" · "));
-  setText(parts.lag, lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
+  parts.remove.hidden = parts.lag.hidden = parts.state.hidden = group.isListed === false;
+  parts.reset.hidden = group.isListed === false || isShare;
+  setText(parts.facts, group.isListed === false ? "no coordinator lists it" : facts.join(" · "));
+  setText(parts.lag, isShare ? "lag unknown" : lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
   const times = group.samples.map(([time]) => time);
   const most = Math.max(0, ...group.samples.map(([, value]) => value));
   const least = Math.min(0, ...group.samples.map(([, value]) => value));
@@ -91,19 +104,8 @@ function fillGroup(card, group) {
     setAttribute(chart.firstChild, "points", `0,40 ${points} 100,40`);
     setAttribute(chart.lastChild, "points", points);
   }
-  setText(parts.course, span > 0 ? `Lag in the last ${duration(span)}; the highest was ${count(most)}` : "");
+  setText(parts.course, span > 0 ? `Lag in the last ${duration(span)}; the highest was ${count(most)}` : isShare ? SHARE_NOTE : "");
   fillInside(card);
-}
-
-/** Show how many records a group has missed, and a sentence for each topic and reason. */
-function fillMissed(parts, totals) {
-  const records = totals.reduce((sum, total) => sum + total.records, 0);
-  const reasons = [...new Set(totals.map((total) => total.reason))].join(", ");
-  parts.missed.hidden = parts.causes.hidden = totals.length === 0;
-  setText(parts.missed, totals.length === 0 ? "" : `missed ${formatCount(records, "record")}: ${reasons}`);
-  setAttribute(parts.missed, "data-tone", "bad");
-  const texts = totals.slice(0, ROWS_MAX).map((total) => [`${total.topic} ${total.reason}`, total.text]);
-  syncChildren(parts.causes, texts, () => h("li", {}), setText);
 }
 
 /** Make a drawing for the lag over time. */
@@ -130,6 +132,8 @@ function fillInside(card) {
     tables.push(["offsets", [["Partition", "Committed", "High watermark", "Lag"], rows]]);
   }
   syncChildren(card.parts.inside, tables, makeTable, fillTable);
+  card.parts.unlisted.hidden = group.offsets.length <= ROWS_MAX;
+  setText(card.parts.unlisted, `Only the first ${ROWS_MAX} partitions are listed. For all, run: minikafka groups describe NAME`);
 }
 
 function memberRow(member) {

@@ -221,7 +221,7 @@ function drawReaders({ last_stable_offset: stable, groups, has_all_groups: hasAl
   for (const { group_id: group, committed_offset: offset } of groups.slice(0, GROUPS_MAX)) {
     rows.push([`group ${group}`, [offset, group, ` committed ${count(offset)}`]]);
   }
-  if (groups.length > GROUPS_MAX) rows.push(["more", [null, `and ${count(groups.length - GROUPS_MAX)} more groups`]]);
+  if (groups.length > GROUPS_MAX) rows.push(["more", [null, `and ${count(groups.length - GROUPS_MAX)} more groups; see Groups`]]);
   if (!hasAll) rows.push(["missing", [null, "groups may be missing: a coordinator is not available"]]);
   // A long text is cut before its end, which has the group's offset.
   syncChildren(byId("readers"), rows, () => h("li", {}, h("span"), h("span")), (row, [offset, text, end = ""]) => {

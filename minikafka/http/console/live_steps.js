@@ -1,14 +1,21 @@
 // Turns the events of the cluster into steps for the picture, and keeps the newest ones.
 
 const CHANGES_MAX = 20_000;
+const FAULTS_MAX = 1_000; // among the changes that are dropped
+const PERIODS_MAX = 1_000;
 const MOVES_MAX = 4_000; // of one partition
 const ALL_MOVES_MAX = 100_000;
 const ROLES = ["elected", "isr"];
 const KIND_BY_STATE = { up: "restarted", paused: "paused", down: "killed" };
 const DOWN = ["killed", "paused"];
+const FAULTS = [...DOWN, "restarted", "ended", "fault"];
 
 export class LiveSteps {
   partitions = []; // names, in the order of their indexes
+  controllers = new Set(); // the ids of the dedicated ones
+  gaps = []; // the unknown times, as the picture takes them
+  missingSince = -Infinity; // the end of the previous connection
+  #rules = new Map(); // the request faults, by their id and their beginning
   #indexes = new Map();
   #states = new Map(); // by partition: leader, epoch, isr, ends, high watermark
   #brokers = new Map(); // up, paused or down
@@ -17,6 +24,14 @@ export class LiveSteps {
 
   get brokers() {
     return [...this.#brokers.keys()].sort((a, b) => a - b);
+  }
+
+  /** The times in which request faults were active. */
+  get periods() {
+    return [...this.#rules.values()].map(({ id, since_ms: sinceMs, fired, rule, to }) => {
+      const hits = `${fired.toLocaleString("en")} ${fired === 1 ? "hit" : "hits"}${to === Infinity ? " so far" : ""}`;
+      return { from: sinceMs / 1_000, to, label: `fault ${id}: ${hits}`, text: `request fault ${id} (${rule}): ${hits}` };
+    });
   }
 
   /** Return what happened to all brokers and partitions, and to the records of one partition. */
@@ -33,17 +48,57 @@ export class LiveSteps {
     if (this.#changes.length > CHANGES_MAX) this.#dropOldChanges();
   }
 
-  /** Drop the older half, but for the last state of each partition and of each broker that is down. */
+  /** Drop the older half, but for its latest faults, and the last state of each partition and of each broker that is down. */
   #dropOldChanges() {
     const old = this.#changes.splice(0, CHANGES_MAX / 2);
-    const last = new Map();
-    for (const change of old) {
-      if (ROLES.includes(change.kind)) last.set(`p${change.partition}`, change);
-      else if (DOWN.includes(change.kind)) last.set(change.broker, change);
-      else if (change.kind === "restarted") last.delete(change.broker);
+    const faults = old.filter((change) => FAULTS.includes(change.kind));
+    const dropped = faults.splice(0, Math.max(0, faults.length - FAULTS_MAX));
+    const down = new Map();
+    for (const change of dropped) {
+      if (DOWN.includes(change.kind)) down.set(change.broker, change);
+      else if (change.kind !== "fault") down.delete(change.broker);
     }
+    const roles = new Map(old.filter((change) => ROLES.includes(change.kind)).map((change) => [change.partition, change]));
     const { at } = this.#changes[0];
-    this.#changes.unshift(...[...last.values()].map((change) => ({ ...change, at })));
+    const moved = (states, to) => [...states.values()].map((change) => ({ ...change, at: to }));
+    this.#changes = [...moved(down, faults[0]?.at), ...faults, ...moved(roles, at), ...this.#changes];
+    const why = `because the page keeps only ${CHANGES_MAX.toLocaleString("en")} events. To keep a period, save its picture.`;
+    this.gaps = this.gaps.filter((gap) => !gap.isOwn || (gap.dropped === "faults" && dropped.length === 0));
+    this.gaps.push({ from: -Infinity, to: at, dropped: "roles", isOwn: true, text: `Earlier leaders and ISRs are unknown, ${why}` });
+    if (dropped.length > 0) this.gaps.push({ from: -Infinity, to: faults[0].at, dropped: "faults", isOwn: true, text: `Earlier faults are unknown, ${why}` });
+  }
+
+  /** Continue from the state that the events which the server has dropped have left. */
+  skipDropped(at, { reason, text, brokers, partitions }) {
+    const [dropped, subject] = { partitions: ["roles", "leaders and ISRs"], faults: ["faults", "faults"] }[reason] ?? [];
+    if (dropped === undefined) return;
+    const advice = "A page that stays open keeps more.";
+    this.gaps.push({ from: this.missingSince, to: at, dropped, text: `Some earlier ${subject} are unknown: ${text}. ${advice}` });
+    for (const broker of brokers) this.broker(at, broker);
+    for (const partition of partitions) this.setLeader(at, partition);
+  }
+
+  /** Add a time without a server, which has ended all request faults. `isReplaced`: another cluster follows. */
+  interrupt(from, to, isReplaced) {
+    this.gaps.push({ from, to });
+    this.endRules(from, []);
+    if (!isReplaced) return;
+    this.forgetTopics(() => true, from, "ended with its cluster");
+    for (const id of this.#brokers.keys()) {
+      this.#brokers.set(id, "up");
+      this.addChange(from, "ended", "", { broker: id });
+    }
+  }
+
+  setRule(data, to = Infinity) {
+    this.#rules.set(`${data.id} ${data.since_ms}`, { ...data, to });
+    if (this.#rules.size > PERIODS_MAX) this.#rules.delete(this.#rules.keys().next().value);
+  }
+
+  /** End the request faults that are not among the active ones. */
+  endRules(at, active) {
+    for (const rule of this.#rules.values()) rule.to = rule.to === Infinity ? at : rule.to;
+    for (const rule of active) this.setRule(rule);
   }
 
   ensurePartition(data) {
@@ -57,10 +112,11 @@ export class LiveSteps {
     return { index, name, state: this.#states.get(index) };
   }
 
-  forgetTopics(isDeleted, at) {
+  forgetTopics(isDeleted, at, words = "was deleted") {
     for (const [name, index] of this.#indexes) {
       if (!isDeleted(name.slice(0, name.lastIndexOf("-"))) || !this.#states.delete(index)) continue;
-      this.addChange(at, "elected", `${name} was deleted`, { partition: index });
+      this.addChange(at, "elected", `${name} ${words}`, { partition: index });
+      this.#moves.delete(index); // a new topic of this name has other records at the same offsets
     }
   }
 
@@ -78,7 +134,7 @@ export class LiveSteps {
   }
 
   /** Add a change of a broker's state. An event has the server's sentence; a state that is found has none. */
-  broker(at, { id, state, text = `broker ${id} is ${state}` }) {
+  broker(at, { id, state, text = `${this.controllers.has(id) ? "controller" : "broker"} ${id} is ${state}` }) {
     const before = this.#brokers.get(id) ?? "up";
     this.#brokers.set(id, state);
     if (before !== state) this.addChange(at, KIND_BY_STATE[state], text, { broker: id });
@@ -126,7 +182,9 @@ function step(at, kind, text, details) {
 
 const ACTS = {
   hello(live, data, at) {
-    for (const broker of data.brokers) live.broker(at, broker);
+    live.controllers = new Set(data.controllers.map(({ id }) => id));
+    for (const node of [...data.brokers, ...data.controllers]) live.broker(at, node);
+    live.endRules(at, data.request_faults);
     const names = new Set(data.topics?.map(({ name }) => name));
     if (data.topics !== null) live.forgetTopics((topic) => !names.has(topic), at);
     for (const partition of data.partitions) {
@@ -150,6 +208,12 @@ const ACTS = {
   heal: addFault,
   fault: addFault,
   injection: addFault,
+  gap: addFault,
+  dropped: (live, data, at) => live.skipDropped(at, data),
+  rule(live, data, at) {
+    live.setRule(data, ["spent", "removed"].includes(data.reason) ? at : Infinity);
+    if (data.reason !== "hits") addFault(live, data, at);
+  },
 };
 
 /** Show a fault in the words of the server, in the lane of the broker that it singles out. */

@@ -67,6 +67,8 @@ export class Model {
   controller = null;
   quorumProblem = null;
   brokers = new Map();
+  controllers = new Map(); // the dedicated ones
+  voters = [];
   topics = new Map();
   whyTopicsAreUnknown = "The topics are unknown, because there is no connection to the cluster yet.";
   networkFaults = [];
@@ -86,7 +88,7 @@ export class Model {
     if (!this.connected) return;
     this.connected = false;
     this.shape += 1;
-    for (const broker of this.brokers.values()) Object.assign(broker, { state: "unknown", frozen: false });
+    for (const node of [...this.brokers.values(), ...this.controllers.values()]) Object.assign(node, { state: "unknown", frozen: false });
     for (const partition of this.partitions()) Object.assign(partition, { rate: 0, sample: null });
   }
 
@@ -96,6 +98,20 @@ export class Model {
 
   brokerIds() {
     return [...this.brokers.keys()].sort((a, b) => a - b);
+  }
+
+  /** Return the ids of the brokers, and then those of the dedicated controllers. */
+  nodeIds() {
+    return [...this.brokerIds(), ...this.controllers.keys()];
+  }
+
+  node(id) {
+    return this.brokers.get(id) ?? this.controllers.get(id);
+  }
+
+  /** Return "broker 1" or "controller 4". */
+  nodeName(id) {
+    return `${this.controllers.has(id) ? "controller" : "broker"} ${id}`;
   }
 
   /** Return all partitions, or those of a topic. */
@@ -153,6 +169,8 @@ export class Model {
     this.quorumProblem = state.quorum_problem;
     this.networkFaults = state.network_faults;
     this.brokers = new Map(state.brokers.map((broker) => [broker.id, { ...broker }]));
+    this.controllers = new Map(state.controllers.map((node) => [node.id, { ...node, isController: true }]));
+    this.voters = state.voters;
     this.whyTopicsAreUnknown = state.topics === null ? `The topics are unknown, because ${state.topics_problem}.` : null;
     this.topics = new Map((state.topics ?? []).map(({ name, topic_id: id, internal }) => [name, { name, id, internal, partitions: [] }]));
     for (const line of state.partitions) {

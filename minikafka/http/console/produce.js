@@ -9,6 +9,7 @@ import { showChoice } from "./selection.js";
 import { topicTarget } from "./targets.js";
 
 const PARTS = ["key", "value"];
+let keyless = 0; // the number of records without a key or a partition so far
 
 /** Open the dialog; partition "" leaves the choice to the key. written() runs after each record. */
 export function openProduce(topic, partition, written) {
@@ -19,7 +20,7 @@ export function openProduce(topic, partition, written) {
     staysOpen: true,
     async fill(signal) {
       const [{ partitions }] = await Promise.all([api.get(api.topicPath(topic), signal), loadTypes(types, signal)]);
-      showChoice("to-partition", [["", "by the key"], ...partitions.map((_, number) => [String(number), number])], partition);
+      showChoice("to-partition", [["", "automatic"], ...partitions.map((_, number) => [String(number), number])], partition);
       for (const part of PARTS) {
         setOptions(`${part}-schema`, [["", "none: plain text"], ...[...types].map(([name, type]) => [name, `${name} (${TYPES[type]})`])]);
         byId(`${part}-schema`).value = types.has(`${topic}-${part}`) ? `${topic}-${part}` : "";
@@ -29,13 +30,23 @@ export function openProduce(topic, partition, written) {
     },
     read: () => readRecord(types),
     async save(record) {
-      const place = await api.post(api.topicPath(topic, "/records"), record);
+      const isFree = record.key === null && record.partition === undefined;
+      const body = isFree ? { ...record, partitioner: null, partition: await nextPartition(topic) } : record;
+      const place = await api.post(api.topicPath(topic, "/records"), body);
       written();
       return place;
     },
     done: ({ partition: number, offset }) =>
       `Sent to partition ${number}, ${offset < 0 ? "without acknowledgement" : `offset ${count(offset)}`}`,
   });
+}
+
+/** Return the next of the partitions that can take a record, as a Kafka producer chooses one without a key. */
+async function nextPartition(topic) {
+  const [{ partitions }, { brokers_up: up }] = await Promise.all([api.get(api.topicPath(topic)), api.get("v1/cluster")]);
+  const available = partitions.filter(({ leader }) => up.includes(leader));
+  if (available.length === 0) throw new Error(`no partition of ${topic} has a running leader. Replicas shows how to get one.`);
+  return available[keyless++ % available.length].partition;
 }
 
 /** Plain text can be written even if the schemas are unavailable. */
@@ -53,6 +64,7 @@ function updateFields(types) {
   for (const part of PARTS) {
     byId(`${part}-message`).closest("label").hidden = types.get(byId(`${part}-schema`).value) !== "PROTOBUF";
   }
+  byId("native").closest("label").hidden = !PARTS.some((part) => ["AVRO", "PROTOBUF"].includes(types.get(byId(`${part}-schema`).value)));
 }
 
 function readRecord(types) {
@@ -70,7 +82,7 @@ function readRecord(types) {
   for (const part of PARTS) {
     const subject = byId(`${part}-schema`).value;
     const message = (types.get(subject) === "PROTOBUF" && byId(`${part}-message`).value.trim()) || null;
-    if (subject !== "" && record[part] !== null) record[`${part}_schema`] = { subject, message };
+    if (subject !== "" && record[part] !== null) record[`${part}_schema`] = { subject, message, native_json: byId("native").checked };
   }
   return record;
 }

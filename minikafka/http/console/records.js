@@ -8,13 +8,13 @@ import { PAGE, Search } from "./search.js";
 import { select, selectedTopic, selectInPlace, selection, showChoice } from "./selection.js";
 
 const HEADS = ["Partition", "Offset", "Time", "Key", "Value"];
+const STARTS = ["oldest", "offset", "time", "before"];
 const REST_MS = { least: 400, most: 5_000 };
 const REST_PER_WORK = 4; // following takes at most a fifth of the server's time, unless it is behind
 
 export class Records {
   #model;
-  #options = takeOptions(); // as they were submitted, so that half-typed ones never count
-  #text = ""; // the search text that the field last got from the URL
+  #filled = null; // the parts of the URL that the form last got; half-typed ones never count
   #following = false;
   #search = null;
   #basis = null; // the connection and the topic that the search began with
@@ -44,8 +44,10 @@ export class Records {
 
   /** Read again, because the topic may have changed while the view was hidden. */
   open() {
-    const [, , text = ""] = selection().parts;
-    if (text !== this.#text) this.#text = byId("text").value = text;
+    const parts = selection().parts.slice(2);
+    if (parts.join("/") !== this.#filled) fillForm(parts);
+    this.#filled = parts.join("/");
+    this.#following &&= byId("from").value === "newest";
     this.#again = "";
   }
 
@@ -77,12 +79,12 @@ export class Records {
     return mayLook && search.isBehind(endOf) ? this.#watch(search, search.follow(endOf)) : undefined;
   }
 
-  /** Take the question from the form: its topic, partition and text go to the URL. */
+  /** Take the question from the form: all of it goes to the URL. */
   #ask(go, [topic = "", partition = ""] = selection().parts) {
     this.#following &&= byId("from").value === "newest";
-    this.#options = takeOptions();
-    this.#text = byId("text").value;
-    go("records", topic, partition, this.#text);
+    const parts = readForm();
+    this.#filled = parts.join("/");
+    go("records", topic, partition, ...parts);
     this.#dropSearch();
     this.draw();
   }
@@ -112,14 +114,14 @@ export class Records {
   /** Show the topic and the partition of the URL in their lists; return their question, or a problem. */
   #selectedQuestion() {
     const { topic, problem, bad } = selectedTopic(this.#model, "topic");
-    const [, partition = "", text = ""] = selection().parts;
+    const [, partition = "", text = "", ...options] = selection().parts;
     const numbers = this.#model.partitions(topic).map(({ number }) => String(number));
     showChoice("partition", [["", "all"], ...numbers.map((number) => [number, number])], partition);
     const lacksPartition = partition !== "" && !numbers.includes(partition);
     byId("write").disabled = problem !== null || lacksPartition;
     if (problem !== null) return { problem, bad };
     if (lacksPartition) return { problem: `Topic ${topic} has no partition ${partition}.`, bad: true };
-    const { filter, start, missing } = this.#options;
+    const { filter, start, missing } = optionsOf(options);
     if (missing !== null) return { problem: `Enter ${missing}, and click Read.`, bad: false };
     const question = {
       topic,
@@ -162,6 +164,7 @@ export class Records {
     this.#search?.stop();
     this.#search = null;
     syncChildren(byId("records"), []);
+    showLine("read-hidden", "");
   }
 
   #showProblem(problem, bad) {
@@ -191,6 +194,7 @@ export class Records {
     const { rows, question, error, unavailable } = search;
     const isPaging = search.isBusy && !search.hasTurned;
     const facts = [...describeCounts(search), this.#note, describeUnavailable(unavailable), error && errorText(error)];
+    showLine("read-hidden", describeHidden(search));
     const text = facts.filter(Boolean).join(" · ") || (isPaging ? "" : "Stopped");
     showLine("read-about", `${isPaging ? "Reading… " : ""}${text}`, error !== null || unavailable.size > 0);
     byId("more").hidden = !isPaging && !search.hasMore;
@@ -202,26 +206,63 @@ export class Records {
   }
 }
 
-/**
- * Show the field that the start needs, and return the part of the question that is not in the URL.
- * `missing` names the field's value if it is not valid yet.
- */
-function takeOptions() {
-  const from = byId("from").value;
-  const field = { offset: byId("offset"), time: byId("time"), before: byId("time") }[from];
+/** Show the field that the start needs, and return it. */
+function offerStartField() {
+  const field = { offset: byId("offset"), time: byId("time"), before: byId("time") }[byId("from").value];
   for (const input of [byId("offset"), byId("time")]) input.closest("label").hidden = input.disabled = input !== field;
+  return field;
+}
+
+/** Return the parts of the URL after the partition: TEXT/START/OFFSET_OR_MS/uncommitted, without final defaults. */
+function readForm() {
+  const [from, field] = [byId("from").value, offerStartField()];
+  const number = !field?.validity.valid ? "" : from === "offset" ? field.valueAsNumber : Math.max(0, new Date(field.value).getTime());
+  const parts = [byId("text").value, from === "newest" ? "" : from, number, byId("committed").checked ? "" : "uncommitted"];
+  while (parts.length > 1 && parts.at(-1) === "") parts.pop();
+  return parts;
+}
+
+function fillForm([text = "", from, number = "", isolation]) {
+  byId("text").value = text;
+  byId("from").value = STARTS.includes(from) ? from : "newest";
+  byId("committed").checked = isolation !== "uncommitted";
+  const field = offerStartField();
+  if (field === undefined || !isCount(number)) return;
+  field.valueAsNumber = from === "offset" ? Number(number) : number - new Date(Number(number)).getTimezoneOffset() * 60_000;
+}
+
+function isCount(text) {
+  return /^\d{1,15}$/.test(text);
+}
+
+/** Return the question's part for these parts of the URL. `missing` names a value that the start still needs. */
+function optionsOf([from, number = "", isolation]) {
+  const needed = { offset: "an offset", time: "a time", before: "a time" }[STARTS.includes(from) && from] ?? null;
   return {
-    missing: field === undefined || field.validity.valid ? null : from === "offset" ? "an offset" : "a time",
+    missing: isCount(number) ? null : needed,
     filter: {
-      order: ["newest", "before"].includes(from) ? "newest" : "oldest",
-      isolation: byId("committed").checked ? "read_committed" : "read_uncommitted",
+      order: ["oldest", "offset", "time"].includes(from) ? "oldest" : "newest",
+      isolation: isolation === "uncommitted" ? "read_uncommitted" : "read_committed",
       allow_open_transactions: true,
+      dates_as_text: true,
     },
-    start: {
-      offset: from === "offset" ? Number(field.value) : null,
-      timestamp_ms: field === byId("time") ? Math.max(0, new Date(field.value).getTime()) : null,
-    },
+    start: { offset: needed === "an offset" ? Number(number) : null, timestamp_ms: needed === "a time" ? Number(number) : null },
   };
+}
+
+/** Return what the box "Committed transactions only" has kept from a search. */
+function describeHidden({ unstable, aborted }) {
+  const offsets = [...unstable.values()].reduce((sum, each) => sum + each, 0);
+  const hidden = [
+    offsets > 0 && `${formatCount(offsets, "offset")} behind an open transaction in ${namePartitions([...unstable.keys()])}`,
+    aborted > 0 && formatCount(aborted, "aborted record"),
+  ].filter(Boolean);
+  return hidden.length === 0 ? "" : `Left out: ${hidden.join(", and ")}. To see all records, clear “Committed transactions only”.`;
+}
+
+function namePartitions(numbers) {
+  const named = numbers.length > 10 ? `${numbers.slice(0, 10).join(", ")} and ${count(numbers.length - 10)} more` : numbers.join(", ");
+  return `${numbers.length === 1 ? "partition" : "partitions"} ${named}`;
 }
 
 function describeCounts({ question, rows, matches, searched, spans, left, older, hasTurned, unavailable }) {
@@ -240,8 +281,7 @@ function describeCounts({ question, rows, matches, searched, spans, left, older,
 function describeUnavailable(unavailable) {
   if (unavailable.size === 0) return "";
   const numbers = [...unavailable.keys()];
-  const named = numbers.length > 10 ? `${numbers.slice(0, 10).join(", ")} and ${count(numbers.length - 10)} more` : numbers.join(", ");
-  return `without ${numbers.length === 1 ? "partition" : "partitions"} ${named} (${unavailable.get(numbers[0])})`;
+  return `without ${namePartitions(numbers)} (${unavailable.get(numbers[0])})`;
 }
 
 function formatRange({ start_offset: first, end_offset: end }) {

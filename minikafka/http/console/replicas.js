@@ -1,6 +1,7 @@
 // The page of one partition: the logs of its replicas, and the controls that change them.
 
 import { act } from "./actions.js";
+import { adviseOnNodes, adviseOnQuorum } from "./advice.js";
 import * as api from "./api.js";
 import { openDialog, showQuestion } from "./dialogs.js";
 import { byId, clock, count, moment, setText, showLine } from "./dom.js";
@@ -8,7 +9,7 @@ import { CONTENTS, detailLimit, drawLogs, formatOffsets } from "./lanes.js";
 import { errorText } from "./notices.js";
 import { makeDetails } from "./record.js";
 import { Refresher } from "./refresher.js";
-import { linkTo, select, selectedTopic, selection } from "./selection.js";
+import { linkTo, select, selectedTopic, selectInPlace, selection } from "./selection.js";
 import { topicTarget } from "./targets.js";
 
 const POLL_MS = 250;
@@ -17,6 +18,7 @@ const WAITING_WRITES_MAX = 2; // each holds one of the browser's six connections
 export class Replicas {
   #model;
   #drawn = "";
+  #opened = "";
   #origin = ""; // the connection and the topic id to which the result of the last write belongs
   #refresher = new Refresher(() => this.#poll(), (error) => this.#showProblem(errorText(error), true), POLL_MS);
 
@@ -26,6 +28,10 @@ export class Replicas {
     byId("log-topic").addEventListener("change", ({ target }) => select("replicas", target.value, 0));
     byId("log-partition").addEventListener("change", ({ target }) => {
       if (target.reportValidity()) select("replicas", selectedPartition().topic, target.valueAsNumber);
+    });
+    byId("log-offset").addEventListener("input", ({ target }) => {
+      const { topic, number } = selectedPartition();
+      if (target.validity.valid) selectInPlace("replicas", topic, number, ...(target.value === "" ? [] : [target.valueAsNumber]));
     });
     byId("elect-preferred").addEventListener("click", () => {
       const partition = selectedPartition();
@@ -41,10 +47,15 @@ export class Replicas {
     });
   }
 
-  /** Forget the previous partition, because the URL has changed. */
+  /** Follow the URL, and forget the previous partition. */
   open() {
-    byId("log-partition").value = selectedPartition().number;
-    byId("log-offset").value = "";
+    const { name, number } = selectedPartition();
+    const [, , offset = ""] = selection().parts;
+    byId("log-partition").value = number;
+    const isTyping = name === this.#opened && document.activeElement === byId("log-offset");
+    if (!isTyping || byId("log-offset").value !== offset) byId("log-offset").value = offset;
+    this.#opened = name;
+    if (isTyping) return;
     showLine("log-written", "");
     this.#showProblem("");
   }
@@ -82,7 +93,7 @@ export class Replicas {
 
   #draw(state) {
     // The buttons of faults arrive in a request of their own.
-    const drawn = JSON.stringify([state, byId("brokers").textContent]);
+    const drawn = JSON.stringify([state, byId("brokers").textContent, this.#model.shape]);
     if (drawn === this.#drawn) return;
     this.#drawn = drawn;
     const start = performance.now();
@@ -103,8 +114,7 @@ export class Replicas {
     byId("elect-unclean").disabled = election === null;
     byId("elect-unclean").title = "Elects a running replica if the partition has no leader";
     byId("log-offline").hidden = leader !== null;
-    const awaited = elr.length > 0 ? `; the controller waits for broker ${elr.join(" or ")}` : "";
-    setText(byId("log-offline"), `There is no leader${awaited}. ${election === null ? "No replica can be elected; restart one." : describeElection(election)}`);
+    if (leader === null) setText(byId("log-offline"), describeOutage(state, this.#model));
     drawLogs(state, this.#model);
     performance.clearMeasures("logs");
     performance.measure("logs", { start, end: performance.now() });
@@ -126,7 +136,7 @@ export class Replicas {
     try {
       show(await api.get(path));
       // The schemas are in a topic too, which may be offline. The bytes then stay.
-      api.get(`${path}&decode=true`).then((record) => (record.decoded_key || record.decoded_value) && show(record), () => {});
+      api.get(`${path}&decode=true&dates_as_text=true`).then((record) => (record.decoded_key || record.decoded_value) && show(record), () => {});
     } catch (error) {
       showLine("entry-about", errorText(error), true);
     }
@@ -174,6 +184,15 @@ function electAfterWarning(partition) {
       await elect(partition, true);
     },
   });
+}
+
+/** Return why a partition has no leader, and the controls that can give it one. */
+function describeOutage({ elr, replicas, unclean_election: election }, model) {
+  const awaited = elr.length > 0 ? `; the controller waits for broker ${elr.join(" or ")}` : "";
+  const actions = adviseOnNodes(model, elr.length > 0 ? elr : replicas.map(({ broker }) => broker));
+  const advice = [actions && `Click ${actions}.`, adviseOnQuorum(model)].filter(Boolean).join(" ");
+  const unclean = election === null ? "No replica can be elected now." : describeElection(election);
+  return `There is no leader${awaited}. ${advice} ${unclean}`.replace("  ", " ");
 }
 
 function describeElection({ leader, lost }) {

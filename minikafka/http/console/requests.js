@@ -2,7 +2,7 @@
 
 import { act } from "./actions.js";
 import * as api from "./api.js";
-import { byId, clock, count, duration, formatCount, h, pill, showLine, showTable } from "./dom.js";
+import { byId, clock, count, formatCount, h, pill, setOptions, showLine, showTable } from "./dom.js";
 import { errorText } from "./notices.js";
 import { Refresher } from "./refresher.js";
 
@@ -10,16 +10,18 @@ const FAULT_HEADS = ["Fault", "Requests", "What happens", "Hits", "State", ""];
 const REQUEST_HEADS = ["Received", "API", "Client", "Broker", "Topics and offsets", "Result"];
 const SHOWN = 50;
 const PARTITIONS_SHOWN = 4;
-const FILTERS = { topic: "for topic", partition: "partition", group: "of group", transactional_id: "of transaction", client_id: "from client", broker: "to broker" };
 
 export class Requests {
+  #model;
   #refresher = new Refresher(() => this.#load(), (error) => this.#fail(error));
 
-  constructor() {
+  constructor(model) {
+    this.#model = model;
     byId("fault-form").addEventListener("submit", (event) => {
       event.preventDefault();
       this.#changeFaults("Add the fault", () => api.post("v1/faults", readFaultForm()), ({ id }) => `Fault ${id} added`);
     });
+    byId("fault-topic").addEventListener("input", () => this.#offerTopics());
     byId("fault-kind").addEventListener("change", offerErrorField);
     offerErrorField(); // a browser restores the choice after a reload
     byId("clear-faults").addEventListener("click", () => this.#changeFaults("Remove all faults", () => api.remove("v1/faults"), "Faults removed"));
@@ -27,7 +29,19 @@ export class Requests {
   }
 
   refresh() {
+    this.#offerTopics();
     this.#refresher.refresh();
+  }
+
+  #lacksTopic(name) {
+    return Boolean(name) && this.#model.whyTopicsAreUnknown === null && !this.#model.topics.has(name);
+  }
+
+  /** A fault may wait for a topic that a client will create, so an unknown name is not refused. */
+  #offerTopics() {
+    const name = byId("fault-topic").value.trim();
+    setOptions("fault-topics", this.#model.topicNames().map((each) => [each, ""]));
+    showLine("fault-hint", this.#lacksTopic(name) ? `There is no topic ${name}. Check the name, or add the fault for a topic that you will create.` : "", true);
   }
 
   async #changeFaults(label, work, done) {
@@ -38,13 +52,15 @@ export class Requests {
   async #load() {
     const faulted = byId("only-faulted").checked;
     const { faults, spent } = await api.get("v1/faults");
-    const { requests } = await api.get(`v1/requests?limit=${SHOWN}&faulted=${faulted}`);
+    const { requests, waiting } = await api.get(`v1/requests?limit=${SHOWN}&faulted=${faulted}`);
     const noun = faulted ? "faulted request" : "request";
-    showLine("requests-about", requests.length === 0 ? `No ${noun} yet` : `The last ${formatCount(requests.length, noun)}, newest first`);
+    const ended = requests.length === 0 ? `No ${noun} ${waiting.length > 0 ? "has ended " : ""}yet` : `The last ${formatCount(requests.length, noun)}, newest first`;
+    const held = `${waiting.length === SHOWN ? "At least " : ""}${formatCount(waiting.length, "request is", "requests are")} waiting`;
+    showLine("requests-about", [waiting.length > 0 && held, ended, requests.length === SHOWN && "GET /v1/requests has older ones"].filter(Boolean).join(" · "));
     const all = [...faults, ...spent].sort((a, b) => a.id - b.id);
     byId("clear-faults").disabled = all.length === 0;
     showTable("faults", FAULT_HEADS, all.map((fault) => this.#faultRow(fault, spent.includes(fault))));
-    showTable("requests", REQUEST_HEADS, requests.reverse().map(requestRow));
+    showTable("requests", REQUEST_HEADS, [...waiting.reverse().map((request) => requestRow(request, pill("waiting, by a fault", "warn"))), ...requests.reverse().map((request) => requestRow(request))]);
   }
 
   /** Show an error instead of the tables, because old rows would pass for the present. */
@@ -57,9 +73,9 @@ export class Requests {
     const label = `Remove fault ${fault.id}`;
     const click = () => this.#changeFaults(label, () => api.remove(`v1/faults/${fault.id}`), `Fault ${fault.id} removed`);
     return [
-      count(fault.id), describeTargets(fault), describeEffect(fault),
+      count(fault.id), fault.selection, fault.effect,
       fault.times === null ? count(fault.fired) : `${count(fault.fired)} of ${count(fault.times)}`,
-      isSpent ? pill("spent") : pill("active", "warn"),
+      isSpent ? pill("spent") : this.#lacksTopic(fault.topic) ? pill("no such topic", "bad") : pill("active", "warn"),
       h("button", { type: "button", class: "link", "aria-label": label, click }, "Remove"),
     ];
   }
@@ -85,37 +101,21 @@ function readFaultForm() {
   };
 }
 
-function describeTargets(fault) {
-  const filters = Object.entries(FILTERS).filter(([name]) => fault[name] !== null).map(([name, words]) => `${words} ${fault[name]}`);
-  const parts = [[fault.api ?? "any request", ...filters].join(" ")];
-  if (fault.nth !== null) parts.push(fault.times === null ? `only number ${count(fault.nth)}` : `from number ${count(fault.nth)} on`);
-  if (fault.chance_percent !== null) parts.push(`with a chance of ${fault.chance_percent} %`);
-  return parts.join(", ");
-}
-
-function describeEffect({ error, drop, hold, delay_ms: delayMs, throttle_ms: throttleMs, after }) {
-  const message = after ? "the response" : "the request";
-  if (error !== null) return after ? `takes effect, but gets ${error}` : `gets ${error}`;
-  if (drop) return `${message} is lost`;
-  if (hold) return `${message} waits until you remove the fault`;
-  if (delayMs !== null) return `${message} is delayed by ${duration(delayMs)}`;
-  return `the client is throttled for ${duration(throttleMs)}`;
-}
-
-function requestRow(request) {
+function requestRow(request, result = `${describeResult(request)}${describeCause(request)}`) {
   return [
     clock(request.time_ms), request.api === "" ? "–" : `${request.api} v${request.version}`, request.client_id || "–", count(request.broker),
-    describeOffsets(request) || request.topics.join(", ") || "–", `${describeResult(request)}${describeCause(request)}`,
+    describeOffsets(request) || request.topics.join(", ") || "–", result,
   ];
 }
 
 /** List the partitions in which a request has written, read or committed; "" if there are none. */
 function describeOffsets({ partitions }) {
   const used = partitions.filter((each) => each.start_offset !== null);
-  const parts = used.slice(0, PARTITIONS_SHOWN).map(({ topic, partition, start_offset: start, end_offset: end }) =>
+  const parts = used.map(({ topic, partition, start_offset: start, end_offset: end }) =>
     `${topic}-${partition} ${end - start > 1 ? `offsets ${start} to ${end - 1}` : `offset ${start}`}`);
-  if (used.length > parts.length) parts.push(`and ${count(used.length - parts.length)} more`);
-  return parts.join(", ");
+  if (parts.length <= PARTITIONS_SHOWN) return parts.join(", ");
+  const rest = parts.splice(PARTITIONS_SHOWN);
+  return h("details", {}, h("summary", {}, `${parts.join(", ")} and ${count(rest.length)} more`), rest.join(", "));
 }
 
 function describeCause({ answered, errors, faults }) {

@@ -23,7 +23,7 @@ export function openReset({ group, topic, partition, offset }) {
     const signal = AbortSignal.any([closed, request.signal]);
     const body = readForm();
     plan = null;
-    showPlan(null, body === null ? "" : "Reading the offsets…");
+    showPlan(null, body === null ? describeMissingField(isForGroup && topic === undefined) : "Reading the offsets…");
     showLine("reset-result", "");
     if (body === null) return;
     try {
@@ -42,7 +42,7 @@ export function openReset({ group, topic, partition, offset }) {
     const names = topics.filter((known) => !known.internal || known.name === topic).map((known) => known.name);
     const reader = groups.find((known) => known.offsets.some((commit) => commit.topic === topic));
     setOptions("reset-groups", groups.map((known) => [known.group_id, ""]));
-    showChoice("reset-topic", names.map((name) => [name, name]), topic ?? "");
+    showChoice("reset-topic", [...(topic === undefined ? [["", "choose a topic"]] : []), ...names.map((name) => [name, name])], topic ?? "");
     byId("reset-topic").disabled = !isForGroup;
     byId("reset-group").disabled = isForGroup;
     byId("reset-group").value = group ?? reader?.group_id ?? "";
@@ -61,6 +61,12 @@ export function openReset({ group, topic, partition, offset }) {
     save: commit,
     done: (done) => `The offsets of ${done.group} in ${done.topic} were ${done.isNewGroup ? "set, which created the group" : "reset"}`,
   });
+}
+
+function describeMissingField(lacksOffsets) {
+  if (byId("reset-topic").value === "") return `${lacksOffsets ? "The group has no committed offsets. " : ""}Choose the topic whose offsets you want to set.`;
+  const field = form.querySelector("input:invalid");
+  return `${field.labels[0].firstChild.textContent}: ${field.validationMessage}`;
 }
 
 /** Show the fields that the chosen position needs; return the request, or null if the form is incomplete. */

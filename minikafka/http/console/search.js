@@ -10,6 +10,8 @@ export class Search {
   rows = []; // [key, record] each, at most ROWS_MAX
   matches = 0; // including those that have left the rows
   searched = 0;
+  aborted = 0; // the records that it has left out
+  unstable = new Map(); // the offsets of each partition that an open transaction has hidden from it
   spans = new Map(); // the current offsets of each partition
   unavailable = new Map(); // the reason for each partition that the last response lacks
   error = null;
@@ -56,7 +58,9 @@ export class Search {
       const where = this.#cursor === null ? this.question.start : { ranges: this.#cursor };
       const got = await this.#request({ ...where, limit: Math.min(total - this.matches, ROWS_MAX) });
       for (const { partition, end_offset: end } of got.partitions) {
-        if (!this.#firstEnds.has(partition)) this.#firstEnds.set(partition, end);
+        if (this.#firstEnds.has(partition)) continue;
+        this.#firstEnds.set(partition, end);
+        this.#noteUnstable(partition, got);
       }
       for (const partition of this.unavailable.keys()) this.#firstEnds.set(partition, null);
       this.#cursor = got.remaining;
@@ -90,10 +94,12 @@ export class Search {
       const got = await this.#request({ order: "oldest", ranges, limit: FOLLOW_LIMIT });
       this.outdated = ranges.map((range) => this.#whyOutdated(range)).find(Boolean) ?? null;
       if (this.outdated !== null) return false;
+      for (const { partition } of got.partitions) this.#noteUnstable(partition, got);
       const finished = got.partitions.map(({ partition, end_offset }) => ({ partition, start_offset: end_offset }));
       const latest = new Map([...this.#cursor, ...finished, ...got.remaining].map((range) => [range.partition, range]));
       this.#cursor = [...latest.values()];
       this.rows = [...this.#accept(got).reverse(), ...this.rows].slice(0, ROWS_MAX);
+      await this.#updateOpenRows(ranges);
       // Without a text every record is a row, so reading them all would only load the cluster.
       if (this.question.filter.text === "" && this.left > ROWS_MAX) this.outdated = "more records arrived than the list holds";
       return this.outdated === null && this.left > 0;
@@ -102,6 +108,28 @@ export class Search {
 
   stop() {
     this.#control.abort();
+  }
+
+  #noteUnstable(partition, got) {
+    const range = got.unstable.find((each) => each.partition === partition);
+    if (range === undefined || this.question.filter.isolation !== "read_committed") this.unstable.delete(partition);
+    else this.unstable.set(partition, range.end_offset - range.start_offset);
+  }
+
+  /** Read the rows of open transactions again if their partition has moved, because that may be their end. */
+  async #updateOpenRows(moved) {
+    const open = Map.groupBy(this.rows.map(([, record]) => record).filter((record) => record.transaction === "open"), (record) => record.partition);
+    let ranges = moved.filter(({ partition }) => open.has(partition)).map(({ partition }) => {
+      const offsets = open.get(partition).map(({ offset }) => offset);
+      return { partition, start_offset: Math.min(...offsets), end_offset: Math.max(...offsets) + 1 };
+    });
+    const { topic, filter } = this.question;
+    while (ranges.length > 0) {
+      const got = await api.post(api.topicPath(topic, "/search"), { ...filter, ranges, limit: ROWS_MAX }, this.#control.signal);
+      const fresh = new Map(got.records.map((record) => [`${record.partition} ${record.offset}`, rowOf(record)]));
+      this.rows = this.rows.map((row) => fresh.get(`${row[1].partition} ${row[1].offset}`) ?? row);
+      ranges = got.unavailable.length > 0 ? [] : got.remaining;
+    }
   }
 
   #whyOutdated({ partition, start_offset: position }) {
@@ -135,10 +163,16 @@ export class Search {
     return got;
   }
 
-  /** Count a response, and return its rows. A row's key is its content, because an offset can get another record. */
-  #accept({ records, searched }) {
+  /** Count a response, and return its rows. */
+  #accept({ records, searched, aborted }) {
     this.searched += searched;
+    this.aborted += aborted;
     this.matches += records.length;
-    return records.map((record) => [JSON.stringify(record), record]);
+    return records.map(rowOf);
   }
+}
+
+/** A row's key is its content, because an offset can get another record. */
+function rowOf(record) {
+  return [JSON.stringify(record), record];
 }

@@ -17,12 +17,12 @@ export function clusterTarget() {
 }
 
 /** Return the target for a broker or a dedicated controller. */
-export function brokerTarget(id) {
+export function brokerTarget(id, name = `broker ${id}`) {
   const identify = async () => {
     const { cluster_id: cluster, brokers, controllers } = await api.get("v1/cluster");
     return brokers.includes(id) || controllers.some((node) => node.id === id) ? cluster : undefined;
   };
-  return { name: `broker ${id}`, identify, change: "has become part of another cluster" };
+  return { name, identify, change: "has become part of another cluster" };
 }
 
 /** A group has no id, so its committed offsets stand for it. They are what an action destroys. */

@@ -1,9 +1,10 @@
 // The list of events, newest first. Equal changes of many partitions are one line.
 
-import { byId, clock, formatCount, h, setText, syncChildren } from "./dom.js";
+import { byId, capitalize, clock, formatCount, h, setText, syncChildren } from "./dom.js";
 
 const KEPT = 400;
 const SHOWN = 150;
+const OMISSIONS = ["dropped", "gap"]; // they concern every type
 const TOGETHER = 3;
 const LONG_NAME = /(\S{30})\S{8,}(\S{22})/gu;
 const PIECES_MS = 1_000;
@@ -26,23 +27,28 @@ const SENTENCES = {
     return [`${partitionName(e)}: ${changes.join("; ")}`, joinDetails(`in sync: ${e.isr.join(", ") || "none"}`, e.cause), tone];
   },
   replicas: (e) => [`${partitionName(e)} has replicas on ${e.replicas.join(", ")}`, "", "plain"],
-  broker: (e) => {
-    const fenced = e.fenced === true ? ", fenced" : e.fenced === null ? ", unregistered" : "";
-    const tone = e.state === "down" ? "bad" : e.state === "paused" || e.fenced !== false ? "warn" : "good";
-    return [`Broker ${e.id} is ${e.state}${fenced}`, e.text, tone];
+  broker: (e, model) => {
+    const isController = model.controllers.has(e.id); // it never registers
+    const fenced = isController ? "" : e.fenced === true ? ", fenced" : e.fenced === null ? ", unregistered" : "";
+    const tone = e.state === "down" ? "bad" : e.state === "paused" || fenced !== "" ? "warn" : "good";
+    return [`${capitalize(model.nodeName(e.id))} is ${e.state}${fenced}`, e.text, tone];
   },
-  controller: (e) => {
-    const now = e.broker === null ? "The cluster has no controller" : `Broker ${e.broker} is the controller`;
-    return [now, e.previous === null ? "" : `before: broker ${e.previous}`, e.broker === null ? "bad" : "accent"];
+  controller: (e, model) => {
+    const role = model.controllers.has(e.broker) ? "active" : "the controller";
+    const now = e.broker === null ? "The cluster has no controller" : `${capitalize(model.nodeName(e.broker))} is ${role}`;
+    return [now, e.previous === null ? "" : `before: ${model.nodeName(e.previous)}`, e.broker === null ? "bad" : "accent"];
   },
   topic_created: (e) => [`Topic ${e.topic} ${e.existed ? "exists" : "was created"}`, formatCount(e.partitions, "partition"), "plain"],
   topic_deleted: (e) => [`Topic ${e.topic} was deleted`, "", "plain"],
-  partition: (e) => {
+  partition: (e, model) => {
     const arrow = e.oneway ? "→" : "↔";
-    return [`Links cut: ${e.a.join(", ")} ${arrow} ${e.b.join(", ")}`, describeRoles(e), "bad"];
+    return [`Links cut: ${e.a.join(", ")} ${arrow} ${e.b.join(", ")}`, describeRoles(e, model), "bad"];
   },
-  fault: (e) => [capitalize(e.text), describeRoles(e), "warn"],
-  injection: (e) => SENTENCES.fault(e),
+  fault: (e, model) => [capitalize(e.text), describeRoles(e, model), "warn"],
+  injection: (e, model) => SENTENCES.fault(e, model),
+  rule: (e) => [capitalize(e.text), "", e.reason === "added" ? "warn" : "good"],
+  dropped: (e) => [capitalize(e.text), "a page that stays open keeps more", "plain"],
+  gap: (e) => [capitalize(e.text), "", "accent"],
   heal: () => ["All links healed", "", "good"],
   truncation: (e) => [e.text, "", e.committed_count > 0 ? "bad" : "warn"],
   loss: (e) => [e.text, "", e.reason === "returned" ? "good" : "bad"],
@@ -75,16 +81,13 @@ const MANY = {
   truncation: (list) => `${formatCount(list.length, "replica")} lost ${list[0].committed_count > 0 ? "committed records" : "the end of their logs"}`,
 };
 
-function capitalize(text) {
-  return text[0].toUpperCase() + text.slice(1);
-}
-
 function joinDetails(...details) {
   return details.filter(Boolean).join(" · ");
 }
 
-function describeRoles(event) {
-  return event.roles ? `broker ${event.victim} was ${event.roles}` : "";
+function describeRoles({ roles, victim }, model) {
+  if (!roles) return "";
+  return `${model.nodeName(victim)} was ${model.controllers.has(victim) ? "active" : roles}`;
 }
 
 /** Return the brokers that left the ISR, and those that joined it. */
@@ -107,12 +110,15 @@ function partitionName(event) {
 }
 
 export class Timeline {
+  #model;
   #lines = [];
+  #dropped = 0; // the number of lines that did not fit
   #number = 0;
   #held = null;
   #drawn = null;
 
-  constructor() {
+  constructor(model) {
+    this.#model = model;
     byId("kinds").addEventListener("change", () => this.draw(true));
     byId("hold").addEventListener("click", (event) => {
       this.#held = this.#held === null ? [...this.#lines] : null;
@@ -121,24 +127,18 @@ export class Timeline {
     });
   }
 
-  /** Replace all events by those that the server has kept. */
-  restart(events) {
-    this.#lines = [];
-    this.#drawn = null;
-    this.add(events);
-  }
-
   /** Add events, [kind, data] each; a new topic gives one line, without its partitions. */
   add(events) {
     const byKind = new Map();
     for (const [kind, data] of events) {
-      if (SENTENCES[kind] === undefined || data.reason === "created") continue;
+      if (SENTENCES[kind] === undefined || ["created", "hits"].includes(data.reason)) continue;
+      if (data.reason === "overlap") [this.#lines, this.#dropped] = [[], 0];
       const key = `${kind} ${data.time_ms} ${data.cause} ${data.committed_count > 0}`;
       if (!byKind.has(key)) byKind.set(key, []);
       byKind.get(key).push(data);
     }
     for (const [key, list] of byKind) this.#addLines(key, list);
-    this.#lines.splice(KEPT);
+    this.#dropped += this.#lines.splice(KEPT).length;
     // A line can stand for a thousand events, and needs all of them only while more of its time can arrive.
     const completeMs = this.#lines[0]?.timeMs - PIECES_MS;
     for (const line of this.#lines) {
@@ -151,11 +151,15 @@ export class Timeline {
     if (!force && this.#drawn === lines[0]) return;
     this.#drawn = lines[0];
     const kinds = byId("kinds").value.split(" ");
-    const wanted = kinds[0] === "" ? lines : lines.filter((line) => kinds.includes(line.kind) || (kinds.includes("fault") && isProcessFault(line)));
+    const wanted = kinds[0] === "" ? lines : lines.filter((line) => [...kinds, ...OMISSIONS].includes(line.kind) || (kinds.includes("fault") && isProcessFault(line)));
     const items = wanted.slice(0, SHOWN).map((line) => [line.number, line]);
     syncChildren(byId("timeline"), items, makeLine, () => {});
     setText(byId("no-events"), kinds[0] === "" ? "No events yet." : "No recent events of this type.");
     byId("no-events").hidden = items.length > 0;
+    const unlisted = wanted.length - items.length + this.#dropped;
+    byId("older-events").hidden = unlisted === 0;
+    const amount = `${kinds[0] === "" ? "" : "Up to "}${formatCount(unlisted, "older event is", "older events are")}`;
+    setText(byId("older-events"), `${amount} not listed. The search under History finds older faults, leaders and ISRs.`);
   }
 
   #addLines(key, some) {
@@ -165,14 +169,14 @@ export class Timeline {
     const list = [...before.flatMap((line) => line.list), ...some];
     this.#lines = this.#lines.filter((line) => !before.includes(line));
     if (kind in MANY && list.length > TOGETHER) {
-      const [, , tone] = SENTENCES[kind](list[0]);
+      const [, , tone] = SENTENCES[kind](list[0], this.#model);
       const shown = [...list].sort((a, b) => a.topic.startsWith("__") - b.topic.startsWith("__"));
       const names = shown.slice(0, TOGETHER).map(partitionName).join(", ");
-      this.#push({ kind, key, list, timeMs: list[0].time_ms, what: MANY[kind](list), more: joinDetails(`${names} …`, list[0].cause), tone });
+      this.#push({ kind, key, list, timeMs: list[0].time_ms, what: MANY[kind](list), more: joinDetails(`${names} and ${formatCount(list.length - TOGETHER, "other")}`, list[0].cause), tone });
       return;
     }
     for (const event of list) {
-      const [what, more, tone] = SENTENCES[kind](event);
+      const [what, more, tone] = SENTENCES[kind](event, this.#model);
       this.#push({ kind, key, list: [event], timeMs: event.time_ms, what, more, tone });
     }
   }

@@ -1,103 +1,32 @@
 // Draws brokers over time as an SVG element: a lane for each, for one partition, and the way of one record.
 // The drawing contains its title, legend and notes, so that a saved copy needs nothing else.
 
-const SVG = "http://www.w3.org/2000/svg";
-const FONT = "system-ui, sans-serif";
-const NOT_XML = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]/gu;
+import { BADGE, COLOURS, FONT, SYMBOLS, badge, badgeWidth, element, numbersLabel, visible, widthOf, withTooltip, wrap } from "./shapes.js";
+
 // In pixels. The rows of a lane are measured from its top.
 export const [LEFT, RIGHT] = [76, 12];
-const [MARGIN, LINE, LANE, BADGE] = [10, 17, 62, 8];
+const [MARGIN, LINE, LANE] = [10, 17, 62];
 const [TICK_GAP, FINE_TICK_GAP] = [72, 110]; // a fraction of a second has a longer label
 const ROWS = { badge: 12, leader: 24, way: 29, isr: 36, loss: 53 };
-// The viewer of a saved file may have a wider font than this browser.
-const FONT_RESERVE = 1.08;
 const PARAGRAPH_LETTERS_MAX = 800; // a client's id can have 32,767
 const GAP_LABEL = "not connected";
-// The fills and strokes are variables of picture.css.
-const COLOURS = Object.fromEntries(
-  ["leader", "isr", "down", "paused", "bad", "way", "dim", "line", "back", "text"].map((name) => [name, `var(--picture-${name})`]),
-);
+const DROPPED_LABEL = "events dropped";
+const [PERIOD_ROW, PERIODS_TOP, PERIOD_ROWS_MAX] = [16, 24, 12];
 export const LOST = ["truncated", "missing"];
 export const ENDS = ["killed", "power", "halted", "unstarted"];
 const CONDITIONS = [...ENDS, "paused", "restarted"];
 const NOTED = [...CONDITIONS, "fault"];
-
-const box = (fill, more = {}) => (x, y) => element("rect", { x: x - 9, y: y - 5, width: 18, height: 10, fill, ...more });
-const dot = (fill) => (cx, cy) => element("circle", { cx, cy, r: 5, fill, stroke: COLOURS.back });
-const ring = (cx, cy) => element("circle", { cx, cy, r: 7, fill: "none", stroke: COLOURS.way, "stroke-width": 2, "pointer-events": "all" });
-const cross = (x, y) => element("path", { d: `M${x - 5} ${y - 5}l10 10m0 -10l-10 10`, stroke: COLOURS.bad, "stroke-width": 3 });
-
-/** The symbols, by their words in the legend; each is drawn around a point. */
-const SYMBOLS = {
-  "leader": box(COLOURS.leader),
-  "leader by an unclean election": box(COLOURS.bad),
-  "in the ISR": box(COLOURS.isr),
-  "down": box(COLOURS.down),
-  "paused": box(COLOURS.paused, { stroke: COLOURS.way, "stroke-dasharray": "3 3" }),
-  "unknown: not connected": box(COLOURS.line, { stroke: COLOURS.line }),
-  "has the record": dot(COLOURS.way),
-  "record committed": ring,
-  "has another record at this offset": dot(COLOURS.dim),
-  "lost the record": cross,
-  "fault or repair": (x, y) => badge(x, y, ""),
-};
-
-/** Spell out the characters that XML forbids, and those that change the direction of the text after them. */
-function visible(text) {
-  return text.replace(NOT_XML, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
+const LANE_KINDS = [...CONDITIONS, "ended"];
 
 /** Return the words for a step; in a record's story, another record may have got its offset. */
 export function sentence(step) {
   return visible(step.another ? step.text.replace(/\bit\b/, "another record") : step.text);
 }
 
-function element(tag, attributes, ...children) {
-  const made = document.createElementNS(SVG, tag);
-  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
-  made.append(...children);
-  return made;
-}
-
-function withTooltip(made, text) {
-  made.append(element("title", {}, text));
-  return made;
-}
-
-function badge(x, y, number) {
-  return element("g", {},
-    element("circle", { cx: x, cy: y, r: number === "" ? BADGE / 2 : BADGE, fill: COLOURS.text }),
-    element("text", { x, y: y + 3.5, fill: COLOURS.back, "text-anchor": "middle", "font-size": 10, "font-weight": 700 }, number));
-}
-
-const ruler = document.createElement("canvas").getContext("2d");
-
-function widthOf(text, size = 12, weight = 400) {
-  ruler.font = `${weight} ${size}px ${FONT}`;
-  return ruler.measureText(text).width * FONT_RESERVE;
-}
-
-/** Break a text into lines that fit, between words if possible. */
-function wrap(text, fits) {
-  const lines = [""];
-  for (const word of text.split(/\s+/)) {
-    const joined = `${lines.at(-1)} ${word}`.trimStart();
-    if (fits(joined)) lines[lines.length - 1] = joined;
-    else if (fits(word)) lines.push(word);
-    else {
-      for (const char of lines.at(-1) === "" ? word : ` ${word}`) {
-        if (fits(lines.at(-1) + char)) lines[lines.length - 1] += char;
-        else lines.push(char.trimStart());
-      }
-    }
-  }
-  return lines;
-}
-
 /**
  * Return the drawing of a scene, which has these members:
  *
- * steps, brokers, gaps: see `Picture`. `last` is the end of the time, and `view` the part to draw, {from, to}.
+ * steps, brokers, controllers, gaps, periods: see `Picture`. `last` is the end of the time, and `view` the part to draw, {from, to}.
  * partition: the index of the partition whose roles are drawn. `way` has the steps of one record.
  * title, subtitle, top: the headings, and the name of the first lane.
  * time(at, digits): returns the time as text.
@@ -114,25 +43,29 @@ class Drawing {
   #symbols = new Set(); // the legend explains only those that were drawn
   #bottom = MARGIN; // of the parts so far
   #lanesTop = 0;
+  #topHeight = LANE; // the first lane grows with the rows of request faults
 
   constructor(scene) {
     this.#scene = scene;
   }
 
   draw() {
-    const { title, subtitle, width, brokers } = this.#scene;
+    const { title, subtitle, width } = this.#scene;
     this.#paragraph(visible(title), MARGIN, { size: 14, weight: 700 });
     this.#paragraph(visible(subtitle), MARGIN, { fill: COLOURS.dim });
     this.#lanesTop = this.#bottom + MARGIN;
-    this.#bottom = this.#lanesTop + (1 + brokers.length) * LANE;
+    const periods = this.#placePeriods();
+    this.#bottom = this.#lanesTop + this.#height;
     this.#conditions();
     this.#axis();
     this.#roles();
-    this.#gaps();
+    this.#periods(periods);
+    const remarks = this.#gaps();
     this.#way();
     this.#lanes();
     const notes = this.#faults();
     this.#legend();
+    for (const text of [...remarks, ...this.#describePeriods(periods)]) this.#paragraph(visible(text), MARGIN, { fill: COLOURS.dim });
     this.#notes(notes);
     const height = this.#bottom + MARGIN;
     const size = { viewBox: `0 0 ${width} ${height}`, width, height };
@@ -157,7 +90,12 @@ class Drawing {
   }
 
   #y(broker) {
-    return this.#lanesTop + LANE * (1 + this.#scene.brokers.indexOf(broker));
+    const index = this.#scene.brokers.indexOf(broker);
+    return this.#lanesTop + (index < 0 ? 0 : this.#topHeight + LANE * index);
+  }
+
+  get #height() {
+    return this.#topHeight + this.#scene.brokers.length * LANE;
   }
 
   #isInView({ at }) {
@@ -167,14 +105,15 @@ class Drawing {
   // --- lanes -------------------------------------------------------------------------------------
 
   #lanes() {
-    const { top, brokers, width } = this.#scene;
+    const { top, brokers, controllers, width } = this.#scene;
     // This covers the lines of a record's way that begin before the view.
-    this.#add("rect", { class: "lane-names", y: this.#lanesTop, width: LEFT - 6, height: (1 + brokers.length) * LANE, fill: COLOURS.back });
-    [top, ...brokers.map((each) => `broker ${each}`), ""].forEach((name, index) => {
-      const y = this.#lanesTop + LANE * index;
+    this.#add("rect", { class: "lane-names", y: this.#lanesTop, width: LEFT - 6, height: this.#height, fill: COLOURS.back });
+    const lanes = brokers.map((id) => [this.#y(id), controllers.has(id) ? ["controller ", String(id)] : [`broker ${id}`]]);
+    for (const [y, lines] of [[this.#lanesTop, [top]], ...lanes, [this.#lanesTop + this.#height, []]]) {
       this.#add("line", { x1: 0, x2: width, y1: y, y2: y, stroke: COLOURS.line });
-      if (name !== "") this.#add("text", { x: MARGIN, y: y + ROWS.way + 5, fill: COLOURS.text }, name);
-    });
+      const spans = lines.map((line, index) => element("tspan", { x: MARGIN, dy: index * (LINE - 2) }, line));
+      if (lines.length > 0) this.#add("text", { y: y + ROWS.way + 5 - 7 * (lines.length - 1), fill: COLOURS.text }, ...spans);
+    }
   }
 
   #axis() {
@@ -207,21 +146,67 @@ class Drawing {
 
   #conditions() {
     for (const broker of this.#scene.brokers) {
-      for (const [step, end] of this.#spans((each) => each.broker === broker && CONDITIONS.includes(each.kind))) {
-        if (step.kind !== "restarted") this.#bar(step.kind === "paused" ? "paused" : "down", step.at, end, this.#y(broker) + 2, LANE - 4, sentence(step));
+      for (const [step, end] of this.#spans((each) => each.broker === broker && LANE_KINDS.includes(each.kind))) {
+        if (!["restarted", "ended"].includes(step.kind)) this.#bar(step.kind === "paused" ? "paused" : "down", step.at, end, this.#y(broker) + 2, LANE - 4, sentence(step));
       }
     }
   }
 
-  /** Cover the bars, which only repeat the last known state. */
+  /** Cover the bars, which only repeat the last known state. Return the reasons for the visible gaps. */
   #gaps() {
-    const height = (1 + this.#scene.brokers.length) * LANE;
-    for (const { from, to } of this.#scene.gaps) {
-      this.#bar("unknown: not connected", from, to, this.#lanesTop, height, GAP_LABEL);
+    const { gaps, brokers } = this.#scene;
+    const visibleGaps = gaps.filter(({ from, to }) => this.#widthOfPeriod(from, to) > 0);
+    for (const { from, to, dropped } of visibleGaps) {
+      const [symbol, label] = dropped ? ["unknown: events dropped", DROPPED_LABEL] : ["unknown: not connected", GAP_LABEL];
+      // The faults of a time can be known although its leaders are not.
+      const areas = dropped === "roles" ? brokers.map((id) => [this.#y(id) + ROWS.leader - 1, 22]) : [[this.#lanesTop, this.#height]];
       const [left, right] = this.#edges(from, to);
-      const place = { x: (left + right) / 2, y: this.#lanesTop + ROWS.way + 5, "text-anchor": "middle" };
-      if (widthOf(GAP_LABEL) < right - left) this.#add("text", { ...place, fill: COLOURS.text }, GAP_LABEL);
+      for (const [y, height] of areas) {
+        this.#bar(symbol, from, to, y, height, label);
+        const place = { x: (left + right) / 2, y: y + Math.min(height / 2, ROWS.way) + 4, "text-anchor": "middle" };
+        if (widthOf(label) < right - left) this.#add("text", { ...place, fill: COLOURS.text }, label);
+      }
     }
+    return new Set(visibleGaps.map(({ text }) => text).filter(Boolean));
+  }
+
+  #widthOfPeriod(from, to) {
+    const [left, right] = this.#edges(from, to);
+    return right - left;
+  }
+
+  /** Return the visible periods of request faults, each in the first row that has room for it and its label. */
+  #placePeriods() {
+    const { periods, view, width } = this.#scene;
+    const rowEnds = [];
+    const placed = periods.filter(({ from, to }) => from <= view.to && to >= view.from).map((period) => {
+      const [left, right] = this.#edges(period.from, period.to);
+      const labelWidth = widthOf(period.label, 11) + 8;
+      const labelX = labelWidth < right - left ? left : right + labelWidth < width ? right : left - labelWidth;
+      const free = rowEnds.findIndex((end) => end < Math.min(left, labelX));
+      const row = free < 0 ? Math.min(rowEnds.length, PERIOD_ROWS_MAX - 1) : free;
+      const hasRoom = free >= 0 || row === rowEnds.length;
+      rowEnds[row] = Math.max(rowEnds[row] ?? 0, right, labelX + labelWidth);
+      return { ...period, row, labelX: hasRoom ? labelX + 4 : null };
+    });
+    this.#topHeight = Math.max(LANE, PERIODS_TOP + rowEnds.length * PERIOD_ROW + 4);
+    return placed;
+  }
+
+  #periods(placed) {
+    for (const { from, to, row, label, labelX, text } of placed) {
+      const y = this.#lanesTop + PERIODS_TOP + row * PERIOD_ROW;
+      const pixel = (this.#scene.view.to - this.#scene.view.from) / this.#scene.width;
+      this.#bar("request fault", from, Math.max(to, from + 2 * pixel), y, PERIOD_ROW - 2, visible(text));
+      if (labelX !== null) this.#add("text", { x: labelX, y: y + 11, "font-size": 11, fill: COLOURS.text, "pointer-events": "none" }, label);
+    }
+  }
+
+  /** Return a sentence for each request fault whose end, with its number of hits, is not among the notes. */
+  #describePeriods(placed) {
+    const { view, time } = this.#scene;
+    return placed.filter(({ to }) => to > view.to).map(({ from, to, text }) =>
+      `Active ${to === Infinity ? `since ${time(from, 3)}` : `from ${time(from, 3)} to ${time(to, 3)}`} · ${text}`);
   }
 
   #roles() {
@@ -258,32 +243,34 @@ class Drawing {
 
   // --- faults ------------------------------------------------------------------------------------
 
-  /** Mark the faults and repairs. Return them as notes: those without room for a mark share the number before. */
+  /** Mark the faults and repairs, and return them as notes. Those without room for a mark of their own share one. */
   #faults() {
     const { steps, width, notesMax, time } = this.#scene;
     const faults = steps.filter((step) => NOTED.includes(step.kind) && this.#isInView(step));
-    const noted = new Set(faults.slice(-notesMax));
+    const omitted = Math.max(0, faults.length - notesMax);
     const marks = [];
     const latest = new Map(); // by lane
-    const notes = faults.map((step) => {
+    faults.forEach((step, index) => {
       const [x, y] = [this.#x(step.at), this.#y(step.broker) + ROWS.badge];
       const before = latest.get(y);
-      if (before === undefined || x - before.x > (before.steps.some((each) => noted.has(each)) ? 2 * BADGE : BADGE)) {
+      if (before === undefined || x - before.x > (before.numbers.length > 0 ? badgeWidth(numbersLabel(before.numbers)) : BADGE)) {
         if (before !== undefined) before.nextX = x;
-        marks.push({ x, y, nextX: width, steps: [], number: "" });
+        marks.push({ x, y, nextX: width, steps: [], numbers: [] });
         latest.set(y, marks.at(-1));
       }
       latest.get(y).steps.push(step);
-      return { step, mark: latest.get(y) };
-    }).filter(({ step }) => noted.has(step));
-    [...new Set(notes.map(({ mark }) => mark))].forEach((mark, index) => { mark.number = String(index + 1); });
-    for (const { x, y, nextX, steps: marked, number } of marks) {
+      if (index >= omitted) latest.get(y).numbers.push(index - omitted + 1);
+    });
+    for (const { x, y, nextX, steps: marked, numbers } of marks) {
+      const number = numbersLabel(numbers);
+      const left = Math.min(x, width + BADGE - badgeWidth(number));
+      const textX = left - BADGE + badgeWidth(number) + 3;
       this.#symbols.add("fault or repair");
-      this.#shapes.push(withTooltip(badge(x, y, number), marked.slice(-notesMax).map((step) => `${time(step.at, 3)}: ${sentence(step)}`).join("\n")));
+      this.#shapes.push(withTooltip(badge(left, y, number), marked.slice(-notesMax).map((step) => `${time(step.at, 3)}: ${sentence(step)}`).join("\n")));
       const label = number === "" ? "" : marked.map(shortSentence).join(", ");
-      if (label !== "" && widthOf(label) < nextX - x - 2 * BADGE - 6) this.#add("text", { x: x + BADGE + 3, y: y + 4, fill: COLOURS.text }, label);
+      if (label !== "" && widthOf(label) < nextX - textX - BADGE - 3) this.#add("text", { x: textX, y: y + 4, fill: COLOURS.text }, label);
     }
-    return { notes, omitted: faults.length - notes.length };
+    return { notes: faults.slice(omitted), omitted };
   }
 
   // --- text --------------------------------------------------------------------------------------
@@ -309,9 +296,9 @@ class Drawing {
   }
 
   #notes({ notes, omitted }) {
-    if (omitted > 0) this.#paragraph(`Not listed: ${omitted} earlier ${omitted === 1 ? "fault or repair" : "faults and repairs"}.`, MARGIN, { fill: COLOURS.dim });
-    for (const { step, mark } of notes) {
-      this.#shapes.push(badge(MARGIN + 9, this.#bottom + LINE / 2, mark.number));
+    if (omitted > 0) this.#paragraph(`Not listed: ${omitted} earlier ${omitted === 1 ? "fault or repair" : "faults and repairs"}. Zoom in to list ${omitted === 1 ? "it" : "them"}.`, MARGIN, { fill: COLOURS.dim });
+    for (const [index, step] of notes.entries()) {
+      this.#shapes.push(badge(MARGIN + 9, this.#bottom + LINE / 2, String(index + 1)));
       this.#paragraph(`${this.#scene.time(step.at, 3)} · ${sentence(step)}`, MARGIN + 24);
       this.#bottom += 2;
     }
@@ -320,7 +307,7 @@ class Drawing {
 
 /** Return a step's sentence without the broker that its lane names, and without that broker's roles. */
 function shortSentence(step) {
-  return sentence(step).split(/; (?:it|broker \d+) was /)[0].replace(new RegExp(`^broker ${step.broker} `), "");
+  return sentence(step).split(/; (?:it|broker \d+) was /)[0].replace(new RegExp(`^(?:broker|controller) ${step.broker} `), "");
 }
 
 /** Return the round distance between two ticks that is at least this long. */

@@ -9,6 +9,7 @@ const [RECENT_S, LIVE_S_MIN] = [60, 10];
 const SHORTEST_S = 0.001;
 const [NOTES_MAX, SAVED_NOTES_MAX] = [12, 99];
 const SAVED_WIDTH_MIN = 960; // a picture from a phone is read on other screens
+const BY_NAME = new Intl.Collator("en", { numeric: true });
 const OWN = ["stored", "copied", "committed", "acknowledged", "delivered", "truncated", "missing"];
 
 function h(tag, attributes = {}, ...children) {
@@ -35,30 +36,31 @@ function seconds(at, digits) {
  *
  * A step is {at, kind, broker, partition, start, end, other, epoch, isr, unclean, text}: `at` is in
  * seconds, `partition` an index, and minikafka/sim/stories/cluster_recorder.py describes the rest.
- * The console also has the kind "paused".
+ * The console also has the kinds "paused", and "ended" for a node whose cluster was replaced.
  *
  * prefix: of the ids of its parts.
  * top: the name of the first lane.
  * time(at, digits): returns the time as text.
  * period(from, to): returns the time between two moments as text, for the heading.
  * live: the picture follows the present, and shows the newest record.
+ * changed(): runs after the user has changed the `choice`.
  */
 export class Picture {
   #parts = {};
-  #model = { steps: [], partitions: [], brokers: [], gaps: [] };
+  #model = { steps: [], partitions: [], brokers: [], controllers: new Set(), gaps: [], periods: [] };
   #view = { from: 0, to: 1 };
   #following = true;
   #followedS = Infinity;
   #title = "run";
   #width = 0;
-  #listed = "";
 
-  constructor(root, { prefix = "", top = "clients", time = seconds, period = secondsBetween, live = false } = {}) {
+  constructor(root, { prefix = "", top = "clients", time = seconds, period = secondsBetween, live = false, changed = () => {} } = {}) {
     this.prefix = prefix;
     this.top = top;
     this.time = time;
     this.period = period;
     this.live = live;
+    this.changed = changed;
     root.classList.add("picture");
     root.append(...this.#controls(), ...this.#sections());
     this.#listen();
@@ -67,15 +69,29 @@ export class Picture {
     }).observe(this.#parts.drawing);
   }
 
-  /** Show steps, oldest first. `record` is [partition, offset], `now` the end of the time, and `gaps` the unknown times, {from, to}. */
-  show({ steps, partitions, brokers, gaps = [], record = null, now = null, title = this.#title }) {
-    this.#model = { steps, partitions, brokers, gaps };
+  /**
+   * Show steps, oldest first.
+   *
+   * controllers: the set of the `brokers` that are dedicated controllers.
+   * gaps: the unknown times, {from, to, dropped, text}. `dropped` is "roles" or "faults" if only events are missing.
+   * periods: the times of request faults, {from, to, label, text}.
+   * record: [partition, offset]. `choice` also sets the period.
+   * now: the end of the time.
+   */
+  show({ steps, partitions, brokers, controllers = new Set(), gaps = [], periods = [], record = null, choice = null, now = null, title = this.#title }) {
+    this.#model = { steps, partitions, brokers, controllers, gaps, periods };
     this.#title = title;
     this.first = steps.length ? steps[0].at : 0;
     this.last = Math.max(this.first + SHORTEST_S, now ?? (steps.length ? steps[steps.length - 1].at : 1));
     const { partition, offset } = this.#parts;
-    for (const text of partitions.slice(partition.options.length)) partition.append(new Option(text, partition.options.length));
+    if (partitions.length !== partition.options.length) {
+      const chosen = partition.value || 0;
+      const options = partitions.map((text, index) => new Option(text, index));
+      partition.replaceChildren(...options.sort((a, b) => BY_NAME.compare(a.text, b.text)));
+      partition.value = chosen;
+    }
     if (record !== null) [partition.value, offset.value] = record;
+    if (choice !== null) this.#choose(choice);
     if (this.#following) this.#follow();
     this.draw();
     this.#list();
@@ -86,8 +102,17 @@ export class Picture {
     return Number(this.#parts.partition.value);
   }
 
-  set partition(index) {
-    this.#parts.partition.value = index;
+  /** The partition, the offset and the period: [from, to], or the seconds to follow, or [] for the whole run. */
+  get choice() {
+    const followed = this.#followedS === Infinity ? [] : [this.#followedS];
+    return { partition: this.partition, offset: this.#parts.offset.value, period: this.#following ? followed : [this.#view.from, this.#view.to] };
+  }
+
+  #choose({ partition, offset, period: [from = Infinity, to] }) {
+    [this.#parts.partition.value, this.#parts.offset.value] = [partition, offset];
+    this.#following = !(to > from);
+    if (this.#following) this.#followedS = to === undefined ? Math.max(SHORTEST_S, from) : Infinity;
+    else this.#view = { from, to: Math.max(to, from + SHORTEST_S) };
   }
 
   // --- elements --------------------------------------------------------------------------------
@@ -124,15 +149,16 @@ export class Picture {
       h("section", {}, h("h3", {}, "Events"),
         h("label", {}, "Search ", this.#part("search", "input", { type: "search", placeholder: "killed, ISR, broker 2" })),
         this.#part("events", "ol"),
-        this.#part("none", "p", { class: "advice" }, "No event matches.")),
+        this.#part("none", "p", { class: "advice" }, "No event matches."),
+        this.#part("cut", "p", { class: "advice" }, "More events match. Add words to the search to see them.")),
     ];
   }
 
   #listen() {
     const { choice, partition, offset, search, drawing } = this.#parts;
     const on = (part, kind, work) => this.#parts[part].addEventListener(kind, work);
-    partition.addEventListener("change", () => this.draw());
-    offset.addEventListener("input", () => this.draw());
+    partition.addEventListener("change", () => this.#drawChoice());
+    offset.addEventListener("input", () => this.#drawChoice());
     search.addEventListener("input", () => this.#list());
     choice.addEventListener("submit", (event) => event.preventDefault());
     on("in", "click", () => this.#zoomButton(0.5));
@@ -158,7 +184,7 @@ export class Picture {
   #followLast(seconds) {
     [this.#following, this.#followedS] = [true, seconds];
     this.#follow();
-    this.draw();
+    this.#drawChoice();
   }
 
   #follow() {
@@ -173,7 +199,7 @@ export class Picture {
     const start = Math.min(Math.max(first, from), this.last - span);
     this.#following = false;
     this.#view = { from: start, to: start + span };
-    this.draw();
+    this.#drawChoice();
   }
 
   #zoomButton(factor) {
@@ -192,6 +218,11 @@ export class Picture {
 
   // --- the drawing -------------------------------------------------------------------------------
 
+  #drawChoice() {
+    this.changed();
+    this.draw();
+  }
+
   /** Draw everything again, if the picture is visible. */
   draw() {
     const { drawing, way, story, all, recent } = this.#parts;
@@ -203,18 +234,19 @@ export class Picture {
     recent?.setAttribute("aria-pressed", String(this.#following && this.#followedS === RECENT_S));
     const [place, offset] = [this.#model.partitions[scene.partition] ?? "The cluster", this.#offset(scene.partition)];
     way.textContent = offset < 0 ? `${place} has no record ${this.live ? "from after this page was opened" : "yet"}` : `The record ${place}@${offset}`;
-    story.replaceChildren(...this.#story(scene.way, scene.partition).map((step) => this.#item(step)));
+    if (this.live && offset >= 0 && scene.way.length === 0) way.append(" was not seen recently by this page; Records has its history");
+    this.#fill(story, this.#story(scene.way, scene.partition));
   }
 
   /** Return the argument of `drawScene`. */
   #scene(width, notesMax) {
-    const { steps, brokers, partitions, gaps } = this.#model;
+    const { steps, partitions } = this.#model;
     const { partition, top, time, last } = this;
     const [view, offset] = [this.#view, this.#offset(partition)];
     const way = recordSteps(steps, partition, offset);
     const roles = partition in partitions ? `Leader and ISR of ${partitions[partition]}` : "Brokers";
     const subtitle = `${roles}${way.length > 0 ? `, and its record at offset ${offset}` : ""}, ${this.period(view.from, view.to)}`;
-    return { steps, brokers, gaps, last, view, partition, way, title: this.#title, subtitle, top, time, width, notesMax };
+    return { ...this.#model, last, view, partition, way, title: this.#title, subtitle, top, time, width, notesMax };
   }
 
   /** Return the chosen offset; without one, the newest that is replicated, or -1. */
@@ -236,11 +268,18 @@ export class Picture {
     return [...found, ...between].sort((a, b) => a.at - b.at);
   }
 
-  #item(step) {
-    const made = h("li", { class: isBad(step) ? "bad" : "" }, h("time", {}, this.time(step.at, 3)), sentence(step));
+  /** Tab stops once in each list, and the arrow keys move within it. */
+  #item(step, index) {
+    const made = h("li", { class: isBad(step) ? "bad" : "", tabindex: index === 0 ? 0 : -1 }, h("time", {}, this.time(step.at, 3)), sentence(step));
     made.addEventListener("click", () => {
       const half = Math.min(this.#view.to - this.#view.from, (this.last - this.first) / 10) / 2;
       this.#zoom(step.at - half, step.at + half);
+    });
+    made.addEventListener("keydown", (event) => {
+      const next = { ArrowUp: made.previousElementSibling, ArrowDown: made.nextElementSibling }[event.key];
+      if (event.key === "Enter") made.click();
+      else if (next) event.preventDefault();
+      next?.focus();
     });
     return made;
   }
@@ -250,18 +289,25 @@ export class Picture {
     const { steps, partitions } = this.#model;
     // The console lists all events elsewhere.
     const all = !this.live ? steps : words.length > 0 ? steps.toReversed() : [];
+    const most = this.live ? LIVE_EVENTS_MAX : EVENTS_MAX;
     const found = [];
     for (const step of all) {
-      if (found.length >= (this.live ? LIVE_EVENTS_MAX : EVENTS_MAX)) break;
-      if (OWN.includes(step.kind) && !words.length) continue;
+      if (found.length > most) break;
+      if (step.kind === "ended" || (OWN.includes(step.kind) && !words.length)) continue;
       const text = `${step.kind === "isr" ? "ISR" : ""} ${sentence(step)} ${partitions[step.partition] ?? ""}`.toLowerCase();
       if (words.every((word) => text.includes(word))) found.push(step);
     }
+    this.#parts.cut.hidden = found.splice(most).length === 0;
     this.#parts.none.hidden = found.length > 0 || words.length === 0;
-    const listed = found.map((step) => `${step.at} ${step.text}`).join("\n");
-    if (listed === this.#listed) return;
-    this.#listed = listed;
-    this.#parts.events.replaceChildren(...found.map((step) => this.#item(step)));
+    this.#fill(this.#parts.events, found);
+  }
+
+  /** A list that has not changed keeps its elements, and with them the focus. */
+  #fill(list, steps) {
+    const listed = steps.map((step) => `${step.at} ${sentence(step)}`).join("\n");
+    if (listed === list.listed) return;
+    list.listed = listed;
+    list.replaceChildren(...steps.map((step, index) => this.#item(step, index)));
   }
 
   // --- files -------------------------------------------------------------------------------------

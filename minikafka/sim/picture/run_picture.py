@@ -57,7 +57,7 @@ def render_run_as_html(
 def _join_modules() -> str:
     """Return the scripts as one module, because a page without a server cannot import files."""
     folder = files("minikafka.sim.picture")
-    text = "".join(folder.joinpath(name).read_text("utf-8") for name in ("drawing.js", "picture.js"))
+    text = "".join(folder.joinpath(name).read_text("utf-8") for name in ("shapes.js", "drawing.js", "picture.js"))
     return re.sub(r"^import .*\n", "", text, flags=re.MULTILINE)
 
 

@@ -21,6 +21,8 @@ from tests.browser.walk.runs import THIS_INSTALLATION, walk
 from tests.support.patience import PATIENCE_S
 
 FRESH_SEEDS = 100
+WITHOUT_POPUPS = "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,PaintHolding"
+"""Chromium starts two more processes for the address bar of each window, and each seed opens three windows."""
 
 
 def parse_options():
@@ -38,7 +40,7 @@ def walk_seeds(seeds, options):
     """Take seeds from the queue until it gives None, and return those that have failed."""
     command = THIS_INSTALLATION if options.minikafka is None else [options.minikafka.absolute()]
     failed = []
-    with running_chromium() as browser:
+    with running_chromium(WITHOUT_POPUPS) as browser:
         for seed in iter(seeds.get, None):
             began = time.monotonic()
             try:

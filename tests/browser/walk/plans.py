@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from copy import deepcopy
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from random import Random
 from typing import Any
 
-from tests.browser.walk.account import SEARCH, VOTERS, Account, Topic
+from tests.browser.walk.account import FIRST_BROKERS, SEARCH, Account, Topic
 
 STEPS = 25
 NAMES = ("accounts", "orders", "scratch")
@@ -45,22 +45,27 @@ class Step:
         return text if self.meanwhile is None else f"{text}; {self.outcome} after: {self.meanwhile}"
 
 
+def first_account(seed: int) -> Account:
+    """Return the state before the first step. Every other seed has a dedicated controller."""
+    return Account.first(has_controller=seed % 2 == 1)
+
+
 def draw_plan(seed: int) -> list[Step]:
-    planner = _Planner(Random(seed))
+    planner = _Planner(Random(seed), first_account(seed))
     return [planner.draw_step() for _ in range(STEPS)]
 
 
 class _Planner:
-    def __init__(self, random: Random) -> None:
+    def __init__(self, random: Random, account: Account) -> None:
         self.random = random
-        self.account = Account()
+        self.account = account
         self.last_number = 0
 
     def draw_step(self) -> Step:
         step = self._choose(self._choices())
         if step.kind in (*BUTTONS, "send"):
             step.clicks = self.random.choice((1, 2) if step.kind == "send" else (0, 1, 2))
-        elif step.kind in (*TOPIC_DIALOGS, "create", "cut") and step.arguments.get("a") != "clients":
+        elif step.kind in (*TOPIC_DIALOGS, "create", "cut", "reset") and step.arguments.get("a") != "clients":
             step.clicks = self.random.choice((0, 1, 1))
         if step.kind == "visit" or (step.kind in TOPIC_DIALOGS and step.clicks and self.random.random() < 0.6):
             self._interrupt(step)
@@ -91,7 +96,7 @@ class _Planner:
         account = self.account
 
         def brokers(*states: str) -> list[dict[str, Any]]:
-            return [{"broker": broker} for broker in account.brokers_in(*states)]
+            return [{"broker": broker} for broker in account.nodes_in(*states)]
 
         def topics(is_possible: Any) -> list[dict[str, Any]]:
             return [{"topic": name} for name in NAMES if account.takes_changes and is_possible(name)]
@@ -100,15 +105,19 @@ class _Planner:
             return account.takes_records(name) and len(account.topics[name].values) < RECORDS_MAX
 
         existing = topics(lambda name: name in account.topics)
-        links = [{"a": str(a), "b": str(b)} for a in VOTERS for b in VOTERS if a != b]
+        ends = (*FIRST_BROKERS, *account.controllers)
+        links = [{"a": str(a), "b": str(b)} for a in ends for b in ends if a != b]
+        # The first group or transaction creates an internal topic with three replicas.
+        whole = [each for each in existing if account.is_whole]
+        without_transaction = [each for each in whole if account.topics[each["topic"]].transaction is None]
         return [
             (2, "crash", brokers("up", "paused")),
             (1.5 * account.is_whole, "stop", brokers("up")),
             (1.5, "pause", brokers("up")),
             (8, "resume", brokers("paused")),
             (5, "restart", brokers("down")),
-            (3, "restart on a new port", brokers("down")),
-            (1 * bool(brokers("up")), "crash all", [{}]),
+            (3, "restart on a new port", [{"broker": broker} for broker in account.brokers_in("down")]),
+            (1 * bool(account.brokers_in("up")), "crash all", [{}]),
             (0.5 * bool(brokers("up")), "pause all", [{}]),
             (8 * (len(brokers("down", "paused")) > 1), "revive all", [{}]),
             (1.5 * (account.is_whole and len(account.brokers) < BROKERS_MAX), "add broker", [{}]),
@@ -125,6 +134,11 @@ class _Planner:
             (8, "produce", topics(has_room)),
             (2.5, "send", topics(lambda name: name == account.followed and has_room(name))),
             (1.5, "follow", topics(lambda name: name in account.topics and name != account.followed)),
+            (5, "reset", whole),
+            (2.5, "open transaction", without_transaction),
+            (3, "abort", [each for each in whole if each not in without_transaction]),
+            (1.5, "add request fault", [{}]),
+            (2 * bool(account.request_faults), "remove request faults", [{}]),
             (1, "visit", [{}]),
             (2, "reload", [{}]),
             (0.7, "restart up", [{}]),
@@ -144,11 +158,15 @@ class _Planner:
             links.update([(a, b)] if oneway else [(a, b), (b, a)])
         elif step.kind == "heal":
             account.cuts, account.slow_links = set(), set()
+        elif "request fault" in step.kind:
+            account.request_faults = account.request_faults + 1 if step.kind.startswith("add") else 0
         elif step.kind == "restart up":
-            self.account = account = Account(followed=account.followed)
+            self.account = account = replace(
+                Account.first(has_controller=bool(account.controllers)), followed=account.followed
+            )
         else:
             self._apply_to_brokers(step)
-        if "partitions" in step.arguments:
+        if "partitions" in step.arguments or step.kind in ("reset", "open transaction"):
             account.spare_brokers.clear()
         account.update_steadiness()
         step.account = deepcopy(account)
@@ -162,7 +180,8 @@ class _Planner:
             case "pause all":
                 brokers.update(dict.fromkeys(account.brokers_in("up"), "paused"))
             case "revive all":
-                brokers.update(dict.fromkeys(brokers, "up"))
+                for nodes in (brokers, account.controllers):
+                    nodes.update(dict.fromkeys(nodes, "up"))
             case "add broker":
                 account.last_broker += 1
                 brokers[account.last_broker] = "up"
@@ -171,7 +190,8 @@ class _Planner:
                 del brokers[step.arguments["broker"]]
                 account.spare_brokers.remove(step.arguments["broker"])
             case _ if "broker" in step.arguments:
-                brokers[step.arguments["broker"]] = STATE_AFTER[step.kind.split()[0]]
+                nodes = brokers if step.arguments["broker"] in brokers else account.controllers
+                nodes[step.arguments["broker"]] = STATE_AFTER[step.kind.split()[0]]
 
     def _apply_to_topic(self, step: Step) -> None:
         arguments, topics = step.arguments, self.account.topics
@@ -188,17 +208,35 @@ class _Planner:
                 arguments["partitions"] = len(topics[name].records)
             case "empty":
                 topics[name].records = [[] for _ in topics[name].records]
+                topics[name].stable = 0
             case "delete":
                 del topics[name]
             case "configure":
                 topics[name].config["retention.ms"] = arguments["retention_ms"] = str(86_400_000 + self._number())
+            case _:
+                self._apply_to_clients(step, topics[name])
+
+    def _apply_to_clients(self, step: Step, topic: Topic) -> None:
+        arguments = step.arguments
+        match step.kind:
             case "produce":
-                arguments["values"] = [[self._value(SEARCH), self._value("letter")] for _ in topics[name].records]
-                for values, new in zip(topics[name].records, arguments["values"], strict=True):
+                arguments["values"] = [[self._value(SEARCH), self._value("letter")] for _ in topic.records]
+                for values, new in zip(topic.records, arguments["values"], strict=True):
                     values += new
             case "send":
                 arguments["value"] = self._value(SEARCH)
-                topics[name].records[0].append(arguments["value"])
+                topic.records[0].append(arguments["value"])
+            case "reset":
+                # A group misses records only if it has had an offset before them.
+                arguments["to"] = self.random.choice((["earliest"], ["latest"], *[["earliest", "latest"]] * 3))
+                self.account.has_group = True
+            case "open transaction":
+                topic.transaction = arguments["id"] = arguments["value"] = self._value(SEARCH)
+                topic.stable = len(topic.records[0])
+                topic.records[0].append("")
+            case "abort":
+                arguments["id"], topic.transaction = topic.transaction, None
+                topic.records[0].append("")
 
     def _number(self) -> int:
         self.last_number += 1

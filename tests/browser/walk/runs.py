@@ -7,8 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
-from tests.browser.walk.account import Account
-from tests.browser.walk.plans import draw_plan
+from tests.browser.walk.plans import draw_plan, first_account
 from tests.browser.walk.server import running_server
 from tests.browser.walk.steps import take_step
 from tests.browser.walk.tabs import Tab
@@ -31,16 +30,19 @@ def _open_tab(browser: Any, patience_s: float) -> Iterator[Tab]:
 def walk(browser: Any, seed: int, command: Sequence[str] = THIS_INSTALLATION, patience_s: float = PATIENCE_S) -> None:
     """Walk the steps of a seed in a fresh profile. An exception has a note with the seed and its steps so far."""
     story = [f"seed {seed} has failed in the last of these steps:", " 0. open the console"]
+    account = first_account(seed)
     with (
-        running_server(command) as server,
+        running_server(command, len(account.controllers)) as server,
         _open_tab(browser, patience_s) as overview,
         _open_tab(browser, patience_s) as follower,
+        _open_tab(browser, patience_s) as inspector,
     ):
-        walker = Walker(server, overview, follower, patience_s)
+        walker = Walker(server, overview, follower, inspector, patience_s)
         try:
             walker.overview.page.goto(server.url)
             walker.follower.page.goto(f"{server.url}/#records/{walker.account.followed}")
-            walker.agree_on(Account())
+            walker.inspector.page.goto(f"{server.url}/#groups")
+            walker.agree_on(account)
             for number, step in enumerate(draw_plan(seed), 1):
                 story.append(f"{number:2}. {step}")
                 take_step(walker, step)

@@ -5,11 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from tests.browser.walk.account import GROUP
 from tests.browser.walk.plans import BUTTONS, Step
 from tests.browser.walk.server import Server
 from tests.browser.walk.tabs import Tab
 from tests.browser.walk.verdicts import differs, lacks
 from tests.browser.walk.walker import Walker
+from tests.support.patience import PATIENCE_S
 
 LATENCY_S = 0.01
 _REFUSAL = r"(failed|UNKNOWN_TOPIC_OR_PARTITION)"
@@ -22,6 +24,8 @@ def take_step(walker: Walker, step: Step) -> None:
         _navigate(walker, step)
     elif step.kind == "restart up":
         _restart_up(walker)
+    elif step.kind == "reset":
+        _reset_group(walker, step)
     elif step.clicks == 0:
         _use_api(walker, step)
     elif step.kind in BUTTONS:
@@ -36,7 +40,7 @@ def _navigate(walker: Walker, step: Step) -> None:
     if step.kind == "follow":
         follower.field("combobox", "^Topic", follower.main).select_option(step.arguments["topic"])
     elif step.kind == "reload":
-        for tab in (walker.overview, follower):
+        for tab in walker.tabs:
             tab.page.reload()
     else:
         follower.open_view("ACLs")
@@ -47,13 +51,29 @@ def _navigate(walker: Walker, step: Step) -> None:
 
 def _restart_up(walker: Walker) -> None:
     def find_signs_of_life() -> Iterator[str]:
-        for tab in (walker.overview, walker.follower):
+        for tab in walker.tabs:
             yield from differs("a page without a server is live", tab.is_live(), False)
             yield from differs("the header without a server", re.findall(r"\d+/\d+ up", tab.header()), [])
 
     walker.server.stop()
     walker.wait_out(find_signs_of_life)
     walker.server.start()
+
+
+def _reset_group(walker: Walker, step: Step) -> None:
+    """Reset the group once or twice. The last reset can use the dialog, because the group has a card by then."""
+    topic, (*earlier, last) = step.arguments["topic"], step.arguments["to"]
+    uses_dialog = step.clicks and (earlier or walker.account.has_group)
+    for to in earlier if uses_dialog else (*earlier, last):
+        walker.server.post("groups/reset-offsets", group=GROUP, topic=topic, to=to)
+    if uses_dialog:
+        tab = walker.inspector
+        walker.wait_out(lambda: differs("the group has a card", tab.group_card(GROUP) is not None, True))
+        tab.click("^Reset offsets")
+        tab.field("combobox", "^Topic").select_option(topic)
+        tab.field("combobox", "^To( |$)").select_option(last)
+        tab.click("^Reset$", tab.dialog)
+        walker.wait_out(lambda: differs("open dialogs", tab.dialog.all_inner_texts(), []))
 
 
 def _use_api(walker: Walker, step: Step) -> None:
@@ -66,6 +86,10 @@ def _use_api(walker: Walker, step: Step) -> None:
         server.post(f"network/{path}", **sides, **more, oneway=arguments["oneway"])
     elif step.kind == "heal":
         server.post("network/heal")
+    elif step.kind == "add request fault":
+        server.post("faults", api="Produce", delay_ms=1)
+    elif step.kind == "remove request faults":
+        server.ask("DELETE", "faults")
     elif step.kind == "add broker":
         server.post("cluster/add-broker", rack=None)
     elif step.kind == "retire":
@@ -75,7 +99,7 @@ def _use_api(walker: Walker, step: Step) -> None:
     elif "broker" in arguments:
         server.post(f"brokers/{arguments['broker']}/{step.kind}")
     else:
-        _change_all_brokers(server, walker.account.brokers, step.account.brokers)
+        _change_all_brokers(server, walker.account.nodes, step.account.nodes)
 
 
 def _change_all_brokers(server: Server, before: dict[int, str], after: dict[int, str]) -> None:
@@ -105,6 +129,13 @@ def _change_topic(walker: Walker, step: Step) -> None:
             server.post(f"topics/{name}/configs", config={"retention.ms": arguments["retention_ms"]})
         case "produce":
             _produce(walker, name, arguments["values"])
+        case "open transaction":
+            producer = server.start_producer(arguments["id"])
+            producer.begin_transaction()
+            producer.produce(name, arguments["value"], partition=0)
+            assert producer.flush(PATIENCE_S) == 0
+        case "abort":
+            server.start_producer(arguments["id"])
 
 
 def _produce(walker: Walker, topic: str, batches: list[list[str]]) -> None:
@@ -125,7 +156,8 @@ def _produce(walker: Walker, topic: str, batches: list[list[str]]) -> None:
 
 def _use_button(walker: Walker, step: Step) -> None:
     tab = walker.overview
-    tab.click("^Heal" if step.kind == "heal" else f"^{step.kind.capitalize()} broker {step.arguments['broker']}$")
+    node = step.account.name_of(step.arguments.get("broker"))
+    tab.click("^Heal" if step.kind == "heal" else f"^{step.kind.capitalize()} {node}$")
     if step.clicks == 2:
         # The second click does most harm if the first has already had its effect.
         walker.agree_on(step.account)
@@ -187,5 +219,9 @@ def _fill_dialog(tab: Tab, step: Step) -> None:
             tab.field("combobox", "^Partition$").select_option("0")
         case "cut":
             for side, legend in (("a", "^Between"), ("b", "^and")):
-                tab.field("checkbox", f"^Broker {arguments[side]}$", tab.field("group", legend)).check()
+                tab.field(
+                    "checkbox",
+                    f"^{step.account.name_of(int(arguments[side])).capitalize()}$",
+                    tab.field("group", legend),
+                ).check()
             tab.field("checkbox", "direction").set_checked(arguments["oneway"])

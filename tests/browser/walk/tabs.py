@@ -96,10 +96,16 @@ class Tab:
     def is_live(self) -> bool:
         return self.page.get_by_role("banner").get_by_role("status").inner_text() == "live"
 
-    def brokers(self) -> dict[int, str]:
-        """Return the text of each broker's card."""
-        cards = [re.match(r"Broker (\d+) (.*)", one_line(text)) for text in self._texts("listitem")]
+    def nodes(self, role: str) -> dict[int, str]:
+        """Return the text of the card of each "Broker" or "Controller"."""
+        cards = [re.match(rf"{role} (\d+) (.*)", one_line(text)) for text in self._texts("listitem")]
         return {int(card[1]): card[2] for card in cards if card}
+
+    def group_card(self, name: str) -> str | None:
+        """Open the card of a group, and return its text; None if it has none."""
+        cards = self.main.get_by_role("group").filter(has=self.page.get_by_text(name, exact=True))
+        texts = cards.evaluate_all("(cards) => cards.map((card) => (card.open = true, card.innerText))")
+        return one_line(texts[0]) if texts else None
 
     def topics(self) -> dict[str, ShownTopic]:
         """Return the table of topics. Those that are collapsed get expanded for the next call."""

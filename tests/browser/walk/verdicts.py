@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from subprocess import CompletedProcess
 from typing import Any
 
-from tests.browser.walk.account import SEARCH, Account, Topic
+from tests.browser.walk.account import GROUP, SEARCH, Account, Topic
 from tests.browser.walk.server import State
 from tests.browser.walk.tabs import ShownPartition, ShownTopic, Tab
 
@@ -25,6 +26,8 @@ def lacks(what: str, text: str, pattern: str) -> Iterator[str]:
 
 def judge_api(state: State, account: Account) -> Iterator[str]:
     yield from differs("the API's brokers", {each["id"]: each["state"] for each in state.brokers}, account.brokers)
+    controllers = {each["id"]: each["state"] for each in state.controllers}
+    yield from differs("the API's controllers", controllers, account.controllers)
     if state.topics is None:
         if account.is_steady:
             yield "the API does not know the topics"
@@ -64,10 +67,11 @@ def judge_any_view(tab: Tab, state: State) -> Iterator[str]:
     yield from (f"the page shows {text!r}" for text in _NONSENSE.findall(tab.text()))
     header = tab.header()
     up = sum(broker["state"] == "up" for broker in state.brokers)
-    controller = next((broker["id"] for broker in state.brokers if broker["controller"]), "none")
+    controller = next((node["id"] for node in state.brokers + state.controllers if node["controller"]), "none")
     expected = ["live", f"Controller {controller}", f"Brokers {up}/{len(state.brokers)} up"]
     if state.topics is not None:
         partitions = [partition for topic in state.topics.values() for partition in topic["partitions"]]
+        partitions += state.internal_partitions
         expected += [
             f"Partitions {len(partitions)}",
             f"Under-replicated {sum(len(each['isr']) < len(each['replicas']) for each in partitions)}",
@@ -78,11 +82,14 @@ def judge_any_view(tab: Tab, state: State) -> Iterator[str]:
 
 
 def judge_cluster_view(tab: Tab, state: State, account: Account) -> Iterator[str]:
-    cards, topics, text = tab.brokers(), tab.topics(), tab.main_text()
+    cards, topics, text = tab.nodes("Broker"), tab.topics(), tab.main_text()
     yield from differs("the page's brokers", list(cards), [broker["id"] for broker in state.brokers])
     for broker in state.brokers:
         if broker["id"] in cards:
             yield from _judge_card(cards[broker["id"]], broker, knows_topics=state.topics is not None)
+    controllers = {node: text.split(" keeps")[0] for node, text in tab.nodes("Controller").items()}
+    states = {node["id"]: "active " * node["controller"] + node["state"] for node in state.controllers}
+    yield from differs("the page's controllers", controllers, states)
     yield from differs("the page's cut links", _links(text, "cut"), account.cuts)
     yield from differs("the page's slow links", _links(text, "slow"), account.slow_links)
     yield from differs("Heal is enabled", tab.button("^Heal").is_enabled(), bool(account.cuts or account.slow_links))
@@ -149,7 +156,7 @@ def _judge_partition(name: str, row: ShownPartition, partition: dict[str, Any]) 
 def judge_search(found: dict[str, Any], topic: Topic) -> Iterator[str]:
     """Compare a fresh search with the account."""
     unavailable = [each["partition"] for each in found["unavailable"]]
-    for number, values in enumerate(topic.records):
+    for number, values in enumerate(topic.readable):
         if number not in unavailable:
             records = sorted(
                 (each["offset"], each["value"]) for each in found["records"] if each["partition"] == number
@@ -161,7 +168,7 @@ def judge_search(found: dict[str, Any], topic: Topic) -> Iterator[str]:
 def judge_follow(tab: Tab, found: dict[str, Any] | None, topic: Topic | None) -> Iterator[str]:
     """Compare the rows of Follow with the account, and with a fresh search if one is possible."""
     rows = tab.records()
-    known = [] if topic is None else topic.values
+    known = [] if topic is None else [value for values in topic.readable for value in values]
     if strangers := [row for row in rows if row[2] not in known or SEARCH not in row[2] or rows.count(row) > 1]:
         yield f"Follow lists {strangers}, which the topic does not have, or not that often"
     if found is None:
@@ -172,9 +179,39 @@ def judge_follow(tab: Tab, found: dict[str, Any] | None, topic: Topic | None) ->
     yield from differs("Follow is on", tab.is_following(), True)
     messages = tab.messages()
     yield from lacks("the status of Follow", messages, f"{len(rows)} match(es)?")
+    if 0 not in unavailable:
+        hidden = len(topic.records[0]) - len(topic.readable[0])
+        shown = re.findall(r"(\d+) offsets? behind an open transaction in partition 0", messages)
+        yield from differs("the offsets behind a transaction", shown, [str(hidden)] * bool(hidden))
     # The rows of an unavailable partition may stay. If some are missing, the page must say why.
     warns = re.search(r"without partition|unavailable", messages) is not None
     if len(rows) < sum(SEARCH in value for value in known) and not warns:
         yield f"Follow hides that the partitions {unavailable} are unavailable: {messages!r}"
     if warns and not unavailable:
         yield f"Follow warns although all partitions are available: {messages!r}"
+
+
+def judge_group(tab: Tab, listing: CompletedProcess[str]) -> Iterator[str]:
+    """Compare the card of the group with the output of `minikafka lost --group`."""
+    card, is_final = tab.group_card(GROUP), "not final" not in listing.stderr
+    has_answer = not is_final or listing.stdout or listing.returncode == 0
+    if card is None or not has_answer:
+        if listing.stdout or (card is not None and "no coordinator lists it" not in card):
+            yield f"the card is {card!r}, but the command says {listing.stdout + listing.stderr!r}"
+        elif "no group" not in listing.stderr:
+            yield from lacks("Groups without its group", tab.main_text(), "(may be missing|BROKER_NOT_AVAILABLE)")
+        return
+    ranges = re.findall(r"^(\S+) \((offsets? (\d+)(?: to (\d+))?)\)", listing.stdout, re.MULTILINE)
+    shown = re.findall(r"(\S+) (offsets? \d+(?: to \d+)?) \d+ [a-z-]+ (?:yes|no)", card)
+    yield from differs("the missed ranges on the card", shown, [each[:2] for each in ranges])
+    total = sum(int(last or first) - int(first) + 1 for _, _, first, last in ranges)
+    expected = [("" if is_final else "at least ", str(total))] * bool(total)
+    yield from differs("the card's total", re.findall(r"missed (at least )?(\d+) records?:", card), expected)
+    yield from differs("the card calls its list final", "not final" not in card, is_final)
+
+
+def judge_request_faults(tab: Tab, faults: list[dict[str, Any]], account: Account) -> Iterator[str]:
+    """Compare the active request faults in History with those of the API."""
+    yield from differs("the API's request faults", len(faults), account.request_faults)
+    shown = re.findall(r"request fault (\d+) \(Produce: [^)]+\): (\d+) hits? so far", tab.main_text())
+    yield from differs("the request faults in History", shown, [(str(f["id"]), str(f["fired"])) for f in faults])

@@ -1,4 +1,4 @@
-"""A cluster with two tabs of its console: one shows the cluster, and the other follows a search."""
+"""A cluster with three tabs of its console: for the cluster, for a search that it follows, and for Groups and History."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 
 from tests.browser.walk import verdicts
-from tests.browser.walk.account import SEARCH, Account
+from tests.browser.walk.account import GROUP, SEARCH, Account
 from tests.browser.walk.server import Refused, Server, State
 from tests.browser.walk.tabs import Tab
 
@@ -21,8 +21,9 @@ class Walker:
         must_press_follow: the user has left or reloaded the search, which may end Follow.
     """
 
-    def __init__(self, server: Server, overview: Tab, follower: Tab, patience_s: float) -> None:
-        self.server, self.overview, self.follower = server, overview, follower
+    def __init__(self, server: Server, overview: Tab, follower: Tab, inspector: Tab, patience_s: float) -> None:
+        self.server, self.overview, self.follower, self.inspector = server, overview, follower, inspector
+        self.tabs = overview, follower, inspector
         self.account = Account()
         self.must_press_follow = True
         self._patience_s = patience_s
@@ -47,8 +48,13 @@ class Walker:
 
     def agree_on(self, account: Account) -> None:
         """Wait for agreement. Of a tab that has left its usual view, only the header counts."""
-        self.account = account
+        had_faults, self.account = self.account.request_faults, account
         self.wait_out(self._compare_cluster)
+        if had_faults or account.request_faults:
+            self.inspector.open_view("History")
+            self.wait_out(self._compare_request_faults)
+            self.inspector.open_view("Groups")
+        self.wait_out(self._compare_group)
         if self.follower.view() != "Records":
             return
         if self.must_press_follow and account.takes_records(account.followed) and not self.follower.dialog.count():
@@ -65,8 +71,17 @@ class Walker:
             yield from verdicts.judge_cluster_view(self.overview, state, self.account)
         for tab in (self.overview, self.follower):
             yield from verdicts.judge_any_view(tab, state)
+        yield from (f"the page reports an error: {error}" for error in self.inspector.errors)
         if self.server.read_state() != state:
             yield "the API's state keeps changing"
+
+    def _compare_request_faults(self) -> Iterator[str]:
+        return verdicts.judge_request_faults(self.inspector, self.server.ask("GET", "faults")["faults"], self.account)
+
+    def _compare_group(self) -> Iterator[str]:
+        if self.account.has_group:
+            return verdicts.judge_group(self.inspector, self.server.list_missed_records())
+        return verdicts.differs("the card of a group that does not exist", self.inspector.group_card(GROUP), None)
 
     def _compare_follow(self) -> Iterator[str]:
         account = self.account

@@ -57,7 +57,7 @@ async def test_filter_for_a_dropped_request_is_a_conflict_instead_of_an_empty_li
         answer = await api.get("/v1/requests?api=Produce&client_id=early")
         assert answer.error == (409, "OFFSET_OUT_OF_RANGE")
         assert "has dropped one that does: Produce from 'early'" in answer.value["error"]["message"]
-        assert (await api.get("/v1/requests?client_id=other")).value == {"requests": []}
+        assert (await api.get("/v1/requests?client_id=other")).value == {"requests": [], "waiting": []}
 
 
 async def test_invalid_fault_rules_are_refused() -> None:

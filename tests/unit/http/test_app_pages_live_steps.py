@@ -18,6 +18,8 @@ pytestmark = [pytest.mark.realtime, pytest.mark.skipif(not shutil.which("node"),
 
 HELLO = {
     "brokers": [{"id": each, "state": "up"} for each in (1, 2, 3)],
+    "controllers": [],
+    "request_faults": [],
     "topics": [{"name": "orders"}],
     "partitions": [{"topic": "orders", "partition": 0, "leader": 1, "leader_epoch": 0, "isr": [1, 2, 3]}],
 }

@@ -26,6 +26,7 @@ HELLO = (
         "cluster_id": "c",
         "controller": 1,
         "brokers": [{"id": each, "state": "up", "fenced": False} for each in (1, 2, 3)],
+        "controllers": [],
         "partitions": [
             {"topic": "orders", "partition": 0, "leader": 1, "leader_epoch": 0,
              "replicas": [1, 2, 3], "isr": [1, 2, 3]}
