@@ -18,7 +18,7 @@ DELIVERY_S = 0.1
 
 def reject_one_commit_during_block(stage: EpisodeContext, is_due: Callable[[], bool] = lambda: True) -> Disturbance:
     """Refuse one commit during the block, as a coordinator does when the group rebalances."""
-    is_transactional = stage.usage.transactional
+    is_transactional = stage.usage.commits_with_end_txn
     api = "TxnOffsetCommit" if is_transactional else "OffsetCommit"
     error = "ILLEGAL_GENERATION" if is_transactional else "REBALANCE_IN_PROGRESS"
 

@@ -71,7 +71,7 @@ async def kill_program_after_result(stage: EpisodeContext) -> bool:
 async def kill_program_at_commit(stage: EpisodeContext, *, after_request_applied: bool) -> bool:
     """Kill the program before or after one of its next commits takes effect."""
     usage = stage.usage
-    api = "EndTxn" if usage.transactional else "OffsetCommit"
+    api = "EndTxn" if usage.commits_with_end_txn else "OffsetCommit"
     if usage.commit_s is not None:
         return await _kill_program_at_periodic_commit(
             stage, api, usage.commit_s, after_request_applied=after_request_applied

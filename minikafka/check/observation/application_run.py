@@ -165,6 +165,7 @@ class KafkaUsage(Struct):
         load: the processor time of its processes, as a fraction of the run's time.
         settings: True for a setting that all its clients have, and False if one lacks it. Other settings are unknown.
         transactional_topics: the topics that it wrote to in transactions.
+        commits_in_transactions: True if it added offsets to a transaction.
     """
 
     sees_calls: bool = True
@@ -200,6 +201,12 @@ class KafkaUsage(Struct):
     load: float = 0.0
     settings: dict[Setting, bool] = {}
     transactional_topics: list[str] = []
+    commits_in_transactions: bool = False
+
+    @property
+    def commits_with_end_txn(self) -> bool:
+        """True if a fault at a commit must aim at transactions, and not at OffsetCommit requests."""
+        return self.transactional and (self.commits_in_transactions or not self.commits)
 
     def note_setting(self, setting: Setting, is_used: bool) -> None:
         """Note whether a request or a client of the application has a setting."""

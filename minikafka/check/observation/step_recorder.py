@@ -247,6 +247,7 @@ class StepRecorder:
             if positions:
                 self.usage.note_setting(Setting.OFFSETS_IN_TRANSACTION, api == ApiKey.TXN_OFFSET_COMMIT)
             if api == ApiKey.TXN_OFFSET_COMMIT:
+                self.usage.commits_in_transactions = True
                 self._pending.setdefault((request.producer_id, request.producer_epoch), []).extend(positions)
             else:
                 automatic = self.commits_automatically and not self.committing
