@@ -58,7 +58,10 @@ def _other_practices(design: Design) -> Mapping[str, bool]:
         r"outcome of each write|await each write|retry or exit|after an error that can pass": mistakes.isdisjoint(
             _IGNORING_ERRORS
         ),
-        r"enable.auto.commit=false|autoCommit: false|enable.auto.offset.store": design.commit != "auto",
+        r"enable.auto.commit=false|autoCommit: false": design.commit != "auto",
+        # Requests cannot tell auto-commit from the service's own timer.
+        r"enable.auto.offset.store": design.commit not in ("auto", "timer"),
+        r"every fetched record|drops records on purpose": design.batching != "capped",
         r"earliest|fromBeginning": design.start == "earliest",
         r"min.insync.replicas=2": True,
         r"restore any state": design.state != "running-total",

@@ -215,6 +215,7 @@ def fit_cures(
     in_use: Collection[Setting] = (),
     has_several_results: bool = False,
     is_avoidable: bool = True,
+    commits_by_timer: bool = True,
 ) -> list[str]:
     """Return the cures of a cause as they apply to a program. The first is true for each mistake with that cause.
 
@@ -224,6 +225,7 @@ def fit_cures(
         in_use: the settings that the program is known to have. No cure advises them.
         has_several_results: True if the record has more than one result without faults.
         is_avoidable: False for a repeat whose fault left the program no time to commit.
+        commits_by_timer: False if the program commits as a part of its work, so it has no auto-commit to keep.
     """
     library = next((each for each in _LIBRARIES if re.search(each.name, client)), _Library(""))
     wording = {**library.wording, **({} if has_topics else _OUTSIDE_KAFKA)}
@@ -231,7 +233,7 @@ def fit_cures(
     unfitting.append(GROUP if EARLIEST in cures and Setting.FIXED_GROUP in in_use else EARLIEST)
     cures = [cure for cure in cures if cure not in unfitting]
     fitted = [_reword(cure, wording) for cure in cures]
-    if COMMIT_AFTER in cures:
+    if COMMIT_AFTER in cures and commits_by_timer:
         fitted.append(library.keeps_auto_commit)
     for setting in filter(in_use.__contains__, _WITHOUT):
         fitted = [shorter for cure in fitted if setting not in (shorter := _reword(cure, _WITHOUT[setting]))]

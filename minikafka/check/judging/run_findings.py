@@ -138,6 +138,7 @@ def suggest_fixes(finding: Finding, baseline: Baseline) -> list[str]:
         in_use=finding.settings,
         has_several_results=sum(least for least, _ in counts.values()) > 1 and not baseline.has_only_log_sinks,
         is_avoidable=finding.is_avoidable,
+        commits_by_timer=baseline.usage.commit_s is not None,
     )
 
 

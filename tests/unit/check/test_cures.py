@@ -149,3 +149,9 @@ def test_kafkajs_is_told_to_await_each_send_against_reordering() -> None:
 def test_program_whose_session_has_expired_is_not_told_to_commit_before_the_rebalance() -> None:
     assert "before a rebalance" in fixes(AnomalyCause.READ_AGAIN, "")[0]
     assert "one transaction" in fixes(AnomalyCause.READ_AGAIN, "", is_avoidable=False)[0]
+
+
+@pytest.mark.parametrize("by_timer", [False, True])
+def test_only_a_program_that_commits_by_a_timer_is_told_how_to_keep_auto_commit(by_timer: bool) -> None:
+    cures = fixes(AnomalyCause.COMMITTED_EARLY, "confluent-kafka-python", commits_by_timer=by_timer)
+    assert ("to keep auto-commit" in cures[-1]) == by_timer
