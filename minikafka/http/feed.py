@@ -1,7 +1,7 @@
 """The feed of events, which passes the cluster's history on to listeners.
 
 Offsets are not in the history, because they move with every record. While there are listeners, a
-task polls them, at most ten times a second, and less often if there are many partitions. Clients are
+task polls them, at most ten times a second, and less often if there are many partitions or they never rest. Clients are
 served between the steps of a poll. The same task sends the whole state to the listeners that want it,
 whenever it has changed. The feed disconnects a listener that reads too slowly, because its queue
 would grow without limit.
@@ -34,6 +34,9 @@ PAUSE_RATIO = 4
 OFFSETS_PAUSE_SECONDS_PER_PARTITION = 0.001
 """Reading and sending a partition's offsets takes less than a hundredth of this time."""
 OFFSETS_PAUSE_SECONDS_MAX = 2.0
+BUSY_POLLS = 10
+BUSY_POLL_SECONDS = 0.5
+"""The pause once the offsets have moved in `BUSY_POLLS` polls in a row. An event of the history ends it."""
 
 QUEUE_EVENTS_MAX = 20_000
 """The creation of a topic with 1,000 partitions gives 5,000 events at once."""
@@ -102,6 +105,8 @@ class EventFeed:
         self._offsets: Offsets = {}
         self._quorum_problem = QuorumHealth(self._brokers.view).describe_problem()
         self._quorum_check: asyncio.TimerHandle | None = None
+        self._busy_polls = 0
+        self._has_news = False
         self._refreshing = asyncio.Lock()
         self._translator = HistoryTranslator(self._brokers)
         self._rules = RuleEvents(self._now_ms)
@@ -204,6 +209,7 @@ class EventFeed:
                 self._publish(event)
 
     def _publish_history(self, changes: Sequence[history.Event]) -> None:
+        self._has_news = True
         self._publish_changes(changes)
         if self._quorum_check is None:
             # A fault is recorded before it takes effect.
@@ -233,6 +239,7 @@ class EventFeed:
         async with self._refreshing:
             before = self._offsets
             self._offsets = now = self._without_deleted_topics(await run_in_turns(read_offsets(self._brokers)))
+            self._busy_polls = 0 if now == before else self._busy_polls + 1
             moved: list[Event] = []
             if not all(listener.offsets for listener in self._listeners):
                 moved += find_moved_watermarks(before, now)
@@ -253,10 +260,12 @@ class EventFeed:
         """Poll while there are listeners; if polling fails, disconnect them all."""
         try:
             loop = asyncio.get_running_loop()
-            took = offsets_due = 0.0
+            took = offsets_due = began = 0.0
             while self._listeners:
                 await asyncio.sleep(max(POLL_SECONDS, PAUSE_RATIO * took))
-                began = loop.time()
+                if self._busy_polls >= BUSY_POLLS and not self._has_news and loop.time() < began + BUSY_POLL_SECONDS:
+                    continue
+                began, self._has_news = loop.time(), False
                 state = read_cluster_state(self._brokers)
                 self._publish_quorum_problem(state.summary["quorum_problem"])
                 for event in self._rules.find_new_hits():

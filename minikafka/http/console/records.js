@@ -4,13 +4,14 @@ import { byId, count, formatCount, h, showLine, syncChildren } from "./dom.js";
 import { errorText } from "./notices.js";
 import { openProduce } from "./produce.js";
 import { makeRecord } from "./record.js";
-import { PAGE, Search } from "./search.js";
+import { OVERFLOW, PAGE, Search } from "./search.js";
 import { select, selectedTopic, selectInPlace, selection, showChoice } from "./selection.js";
 
 const HEADS = ["Partition", "Offset", "Time", "Key", "Value"];
 const STARTS = ["oldest", "offset", "time", "before"];
-const REST_MS = { least: 400, most: 5_000 };
-const REST_PER_WORK = 4; // following takes at most a fifth of the server's time, unless it is behind
+const REST_MS = { least: 400, busy: 2_000, most: 5_000 };
+// Following takes at most a fifth of the server's time, unless it is behind. Nobody reads the rows of a busy topic, so it gets less.
+const REST_PER_WORK = { usual: 4, busy: 50 };
 
 export class Records {
   #model;
@@ -157,7 +158,7 @@ export class Records {
     this.#basis = this.#currentBasis(question.topic);
     this.#again = null;
     this.#note = reason ? `read again, because ${reason}` : "";
-    this.#watch(search, search.page(wanted));
+    this.#watch(search, search.page(wanted), reason === OVERFLOW);
   }
 
   #dropSearch() {
@@ -174,17 +175,19 @@ export class Records {
   }
 
   /** Draw a search before and after its work, and let the server rest before Follow asks again. */
-  async #watch(search, work) {
-    const start = performance.now();
+  async #watch(search, work, hasOverflowed = false) {
+    const [start, searched] = [performance.now(), search.searched];
     this.#drawSearch();
     await work;
     if (search !== this.#search) return;
     this.#drawSearch();
+    const isBusy = hasOverflowed || (search.hasTurned && search.searched - searched > PAGE);
+    const restMs = (performance.now() - start) * REST_PER_WORK[isBusy ? "busy" : "usual"];
     clearTimeout(this.#resting);
     this.#resting = setTimeout(() => {
       this.#resting = false;
       this.draw();
-    }, Math.min(Math.max(REST_PER_WORK * (performance.now() - start), REST_MS.least), REST_MS.most));
+    }, Math.min(Math.max(restMs, REST_MS[isBusy ? "busy" : "least"]), REST_MS.most));
     this.draw();
   }
 

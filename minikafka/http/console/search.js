@@ -4,6 +4,7 @@ import * as api from "./api.js";
 
 export const PAGE = 50;
 export const ROWS_MAX = 1_000;
+export const OVERFLOW = "more records arrived than the list holds";
 const FOLLOW_LIMIT = 250;
 
 export class Search {
@@ -91,6 +92,12 @@ export class Search {
     return this.#run(async () => {
       const ranges = this.#rangesBehind(endOf);
       if (ranges.length === 0) return false;
+      // Without a text every record is a row, so reading them all would only load the cluster.
+      const arrived = ({ partition, start_offset: start }) => (endOf(partition) ?? start) - start - (this.unstable.get(partition) ?? 0);
+      if (this.question.filter.text === "" && ranges.reduce((sum, range) => sum + arrived(range), 0) > ROWS_MAX) {
+        this.outdated = OVERFLOW;
+        return false;
+      }
       const got = await this.#request({ order: "oldest", ranges, limit: FOLLOW_LIMIT });
       this.outdated = ranges.map((range) => this.#whyOutdated(range)).find(Boolean) ?? null;
       if (this.outdated !== null) return false;
@@ -100,8 +107,7 @@ export class Search {
       this.#cursor = [...latest.values()];
       this.rows = [...this.#accept(got).reverse(), ...this.rows].slice(0, ROWS_MAX);
       await this.#updateOpenRows(ranges);
-      // Without a text every record is a row, so reading them all would only load the cluster.
-      if (this.question.filter.text === "" && this.left > ROWS_MAX) this.outdated = "more records arrived than the list holds";
+      if (this.question.filter.text === "" && this.left > ROWS_MAX) this.outdated = OVERFLOW;
       return this.outdated === null && this.left > 0;
     });
   }

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from minikafka import AsyncCluster
+from minikafka import AsyncCluster, FaultRule
 from minikafka.broker.net.http.guard import Limits
-from minikafka.http import feed
+from minikafka.http import feed, past_events
 from minikafka.http.changes import Event
 from minikafka.http.feed import EventListener
 from tests.support.http_api import serving
@@ -112,6 +112,49 @@ async def test_event_stream_begins_with_past_events_only_if_they_are_requested()
         assert {"topic_created", "leader", "isr", "heal"} <= set(kinds)
         async with api.session.get("/v1/events") as response:
             assert (await anext(events(response)))[0] == "hello"
+
+
+@pytest.mark.parametrize("has_listener", [False, True])
+async def test_dropped_events_are_counted_and_leave_their_state(
+    monkeypatch: pytest.MonkeyPatch, has_listener: bool
+) -> None:
+    """Without a listener, the feed does not even word the events that it drops."""
+    monkeypatch.setattr(past_events, "EVENTS_MAX", 6)
+    async with AsyncCluster(1, topics=["orders", "gone"]) as cluster:
+        events_feed = feed.EventFeed(cluster, 2)
+        events_feed.start_recording_events()
+        if has_listener:
+            events_feed.add_listener()
+        cluster.network.heal()
+        await cluster.delete_topic("gone")
+        await cluster.create_topic("big", partitions=10)
+        heal, dropped, *kept, _ = await events_feed.add_listener(replay_past_events=True).wait_for_events(1)
+        await events_feed.close()
+    assert (heal.kind, dropped.kind) == ("heal", "dropped")
+    assert dropped.data["count"] == 2 * 4 + 1 + 1 + 10 * 3 - 6
+    assert dropped.data["partitions"] == [
+        {"topic": topic, "partition": number, "leader": 1, "leader_epoch": 0, "isr": [1]}
+        for topic, number in [("orders", 0), *(("big", number) for number in range(8))]
+    ]
+    assert [event.data["partition"] for event in kept] == [8, 8, 8, 9, 9, 9]
+
+
+async def test_rule_events_follow_a_request_fault_and_excuse_none_that_never_fires() -> None:
+    async with serving(1) as api:
+        await api.cluster.create_topic("orders")
+        unused = api.cluster.lose_response("EndTxn")
+        async with api.session.get("/v1/events") as response:
+            stream = events(response)
+            assert [rule["id"] for rule in (await wait_for(stream, "hello"))["request_faults"]] == [1]
+            api.cluster.faults.add(FaultRule("Produce", delay=0.001, times=2))
+            for reason, fired in (("added", 0), ("hits", 1), ("spent", 2)):
+                data = await wait_for(stream, "rule")
+                assert (data["id"], data["reason"], data["fired"]) == (2, reason, fired)
+                await api.cluster.client().produce("orders", 0, [b"a"])
+            assert data["text"] == "request fault 2 was spent after 2 hits (Produce: the request is delayed by 1 ms)"
+            assert unused.must_fire
+            unused.remove()
+            assert (await wait_for(stream, "rule"))["reason"] == "removed"
 
 
 async def test_event_listeners_over_the_limit_are_refused() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+
 import pytest
 
 from minikafka import ErrorCode, KafkaError
@@ -16,6 +18,21 @@ def fits(answer: Answer, route_name: str) -> None:
     (route,) = [each for each in ROUTES if each.name == route_name]
     assert answer.status == route.status, answer.value
     validate_value(answer.value, route.answer, "the answer")
+
+
+async def test_held_request_waits_until_its_broker_ends() -> None:
+    async with serving(1) as api:
+        await api.cluster.create_topic("orders")
+        await api.post("/v1/faults", {"api": "Produce", "hold": True})
+        writing = asyncio.ensure_future(api.cluster.client(client_id="shop").produce("orders", 0, [b"a"]))
+        await api.cluster.wait_until(lambda: next(iter(api.cluster.faults)).fired)
+        answer = await api.get("/v1/requests?api=produce&topic=orders")
+        fits(answer, "requests")
+        assert [(each["client_id"], each["answered"]) for each in answer.value["waiting"]] == [("shop", False)]
+        assert (await api.get("/v1/requests?client_id=other")).value["waiting"] == []
+        await api.cluster.crash(1)
+        await asyncio.gather(writing, return_exceptions=True)
+        assert (await api.get("/v1/requests")).value["waiting"] == []
 
 
 async def test_fault_rule_added_over_http_fires_and_is_listed() -> None:

@@ -90,6 +90,8 @@ async def test_paginated_search_returns_each_matching_record_once_and_in_order(m
         ("NULL", [0]),
         ("nul", []),
         (".*", []),
+        ("base64 AAAAAAAAACo=", [7]),
+        ("\\u0000*", [7]),
     ],
 )
 async def test_search_matches_record_text_as_the_console_displays_it(text: str, offsets: list[int]) -> None:
@@ -104,6 +106,7 @@ async def test_search_matches_record_text_as_the_console_displays_it(text: str, 
             {"text": 'say "hi"'},
             {"cents": 7},
             b"\xff\0binary\xfe",
+            (42).to_bytes(8),
         ]
         await api.cluster.produce("orders", values)
         found = await searched(api, text=text, order="oldest")
@@ -156,7 +159,13 @@ async def test_read_committed_search_omits_aborted_and_open_transactions() -> No
             for order, step in (("oldest", 1), ("newest", -1)):
                 found = await searched(api, order=order, limit=1, allow_open_transactions=True)
                 assert [each["value"] for each in found] == ["kept", "kept too"][::step]
-            assert len(await searched(api, isolation="read_uncommitted")) == 4
+                body, aborted = {"order": order, "limit": 1, "allow_open_transactions": True}, 0
+                while body.get("ranges") != []:
+                    page = (await api.post(PATH, body)).value
+                    body["ranges"], aborted = page["remaining"], aborted + page["aborted"]
+                assert (aborted, page["unstable"]) == (1, [{"partition": 0, "start_offset": 6, "end_offset": 7}])
+            found = await searched(api, isolation="read_uncommitted")
+            assert [each["transaction"] for each in found] == ["open", "committed", "aborted", "committed"]
             assert [each["value"] for each in await searched(api, offset=2)] == ["kept"]
             blocked = await api.post(PATH, {})
             assert blocked.status == 409
