@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
+from minikafka.broker.clients.claim_table import HOLD_MS
 from minikafka.broker.clients.claims import Taking
 from minikafka.broker.clients.connections import (
     ClientConnection,
@@ -40,11 +41,15 @@ class FetchFollower:
             reading = None
         offsets = range(log.log_start_offset, log.log_end_offset + 1)
         if offset not in offsets:
+            refused = self._ledger.reads(replica.topic_id, partition.partition).refused
+            put_newest(refused, connection, connection.last_fetch_ms, READINGS_MAX)
             for progress in () if reading is None else self._followers(reading):
                 for trail in progress.trails:
                     if reading in trail.cursors:
                         trail.drop_pending_from(offset)
             return None
+        if reading is None or reading.end != offset:
+            self._take_over_refusal(connection, replica, offset)
         if reading is None:
             reading = Reading(
                 connection, key, partition, replica.topic_id, connection.last_fetch_ms, offset, offset, offset
@@ -62,6 +67,25 @@ class FetchFollower:
                 self._jump(reading, offset, log)
         connection.out_of_range.pop(partition, None)
         return reading
+
+    def _take_over_refusal(self, connection: ClientConnection, replica: Replica, offset: Offset) -> None:
+        """Give a connection the refusal that another broker has sent its client, if it now begins at a log's edge.
+
+        A former leader that has truncated its log can refuse an offset, and the client then resets at the new leader.
+        """
+        partition = replica.topic_partition
+        refused = self._ledger.reads(replica.topic_id, partition.partition).refused
+        if not refused or partition in connection.out_of_range:
+            return
+        found_at = partial(self._ledger.found_edge_ms, connection, replica.topic_id, partition)
+        found_ms = max(found_at("earliest", offset), found_at("latest", offset))
+        for other, refused_ms in refused.items():
+            is_related = other.client_id == connection.client_id and other.broker != connection.broker
+            if is_related and partition in other.out_of_range and refused_ms <= found_ms < refused_ms + HOLD_MS:
+                connection.out_of_range[partition] = other.out_of_range.pop(partition)
+                if partition in other.refused_offsets:
+                    connection.refused_offsets[partition] = other.refused_offsets[partition]
+                return
 
     def _jump(self, reading: Reading, offset: Offset, log: PartitionLog) -> None:
         followers = self._followers(reading)

@@ -59,11 +59,13 @@ class PartitionReads:
     Attributes:
         unproven: the readings that had no proven owner when they began.
         looking: the connections that have last looked up its start or its end.
+        refused: the connections whose offset was last out of range, with the time.
     """
 
     groups: dict[str, GroupProgress] = field(default_factory=dict)
     unproven: dict[Reading, None] = field(default_factory=dict)
     looking: dict[ClientConnection, None] = field(default_factory=dict)
+    refused: dict[ClientConnection, int] = field(default_factory=dict)
 
 
 class GroupLedger:
