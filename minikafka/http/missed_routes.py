@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 from dataclasses import asdict
 from typing import Annotated, Any
 
 from minikafka.cluster.internals import brokers_of, waits_of
-from minikafka.cluster.missed.missed_range import MissReason
+from minikafka.cluster.missed.missed_range import MissedRange, MissReason
 from minikafka.cluster.reports.missed_report import total_misses
 from minikafka.cluster.waits.group_misses import find_misses
 from minikafka.cluster.waits.missed_records import find_misses_of_existing_group
@@ -58,6 +59,7 @@ class MissedTotalBody(Fields):
     reason: MissReason
     records: Count
     text: Annotated[str, openapi_description("A sentence with the group, the number and the cause.")]
+    ranges: Annotated[list[MissedRangeBody] | None, openapi_description("Null unless the query names a group.")]
 
 
 class MissedDoubtBody(Fields):
@@ -81,18 +83,29 @@ async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
     """Return the numbers of missed records, by group, topic and reason."""
     brokers, wanted = brokers_of(call.cluster), call.given["group"]
     brokers.view.image()  # raises an error if the topics are unknown
-    totals, uncertain, doubts = [], [], []
+    totals: list[dict[str, Any]] = []
+    uncertain: list[dict[str, Any]] = []
+    doubts = []
     offline: set[TopicPartition] = set()
     for name in sorted(brokers.clients.ledger.groups) if wanted is None else [wanted]:
         misses = find_misses(brokers, name)
-        totals += [{"group_id": name, **total._asdict()} for total in total_misses(name, misses.certain)]
-        unsure = total_misses(name, misses.uncertain, "may have missed")
-        uncertain += [{"group_id": name, **total._asdict()} for total in unsure]
+        totals += _describe_totals(name, misses.certain, "has missed", with_ranges=wanted is not None)
+        uncertain += _describe_totals(name, misses.uncertain, "may have missed", with_ranges=wanted is not None)
         if (uncertainty := misses.describe_uncertainty()) or misses.offline:
             doubts.append({"group_id": name, "uncertainty": uncertainty, "offline": list(map(str, misses.offline))})
         offline.update(misses.offline)
         await asyncio.sleep(0)  # a group takes about a millisecond, and the brokers share this loop
     return {"totals": totals, "uncertain": uncertain, "doubts": doubts, "offline": list(map(str, sorted(offline)))}
+
+
+def _describe_totals(name: str, ranges: list[MissedRange], verb: str, *, with_ranges: bool) -> Iterator[dict[str, Any]]:
+    for total in total_misses(name, ranges, verb):
+        own = (each for each in ranges if (each.topic, each.reason) == (total.topic, total.reason))
+        yield {"group_id": name, **total._asdict(), "ranges": list(map(_describe_range, own)) if with_ranges else None}
+
+
+def _describe_range(missed: MissedRange) -> dict[str, Any]:
+    return {**asdict(missed), "cause": missed.cause}
 
 
 async def get_missed(call: ApiRequest) -> dict[str, Any]:
@@ -101,8 +114,8 @@ async def get_missed(call: ApiRequest) -> dict[str, Any]:
     misses = find_misses_of_existing_group(brokers_of(call.cluster), waits_of(call.cluster), name)
     return {
         "group": name,
-        "missed": [{**asdict(each), "cause": each.cause} for each in misses.certain],
-        "uncertain": [{**asdict(each), "cause": each.cause} for each in misses.uncertain],
+        "missed": list(map(_describe_range, misses.certain)),
+        "uncertain": list(map(_describe_range, misses.uncertain)),
         "uncertainty": misses.describe_uncertainty(),
         "offline": list(map(str, misses.offline)),
     }

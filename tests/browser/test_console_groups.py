@@ -76,11 +76,12 @@ def test_card_lists_every_range_and_marks_a_total_that_is_not_final(
     expect(card.locator("summary")).to_contain_text("missed 90 records: reset")
     expect(card.locator(".ranges tbody tr")).to_have_text([f"orders-{n}offsets 0 to 1415resetno" for n in range(6)])
     broker = kafka.leader("orders", 0)
+    offline = ", ".join(f"orders-{number}" for number in range(6) if kafka.leader("orders", number) == broker)
     kafka.stop(broker)
     try:
         expect(card.locator("summary")).to_contain_text("missed at least 60 records")
         expect(card.locator("summary")).to_contain_text("unknown in 2 offline partitions")
-        expect(card).to_contain_text("not final, because there is no running leader for orders-0, orders-3")
+        expect(card).to_contain_text(f"not final, because there is no running leader for {offline}.")
         shots("groups-offline")
     finally:
         kafka.restart(broker)

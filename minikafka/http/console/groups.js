@@ -3,7 +3,7 @@
 import * as api from "./api.js";
 import { deleteGroup } from "./dialogs.js";
 import { byId, count, formatCount, duration, fillTable, h, syncChildren, makeTable, pill, setAttribute, setText, showLine } from "./dom.js";
-import { fillMissed, loadMissedRanges, makeMissed } from "./missed.js";
+import { fillMissed, findMissed, makeMissed } from "./missed.js";
 import { Refresher } from "./refresher.js";
 import { errorText } from "./notices.js";
 import { openReset } from "./reset.js";
@@ -24,21 +24,17 @@ export class Groups {
 
   async #load() {
     const paths = ["v1/groups", "v1/groups/lag", "v1/groups/missed-totals"];
-    const [{ groups, problem }, lag, { totals, uncertain, doubts }] = await Promise.all(paths.map((path) => api.get(path)));
+    const [{ groups, problem }, lag, missed] = await Promise.all(paths.map((path) => api.get(path)));
     const about = countText(groups.length, "group", problem);
     // The brokers remember what a group has missed even if its coordinator is away, or has removed it.
-    for (const name of new Set([...totals, ...uncertain].map((total) => total.group_id))) {
+    for (const name of new Set([...missed.totals, ...missed.uncertain].map((total) => total.group_id))) {
       if (groups.some((group) => group.group_id === name)) continue;
       groups.push({ group_id: name, isListed: false, members: [], offsets: [] });
     }
     const samples = new Map(lag.groups.map((group) => [group.group_id, group.samples]));
     for (const group of groups) {
       group.samples = samples.get(group.group_id) ?? [];
-      const isOwn = (entry) => entry.group_id === group.group_id;
-      group.missed = { certain: totals.filter(isOwn), uncertain: uncertain.filter(isOwn), doubt: doubts.find(isOwn) };
-    }
-    for (const group of groups) {
-      if (byId("groups").byKey?.get(group.group_id)?.open) await loadMissedRanges(group);
+      group.missed = await findMissed(group.group_id, missed, byId("groups").byKey?.get(group.group_id)?.open);
     }
     showLine("groups-about", about);
     syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);

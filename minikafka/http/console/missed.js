@@ -3,7 +3,6 @@
 import * as api from "./api.js";
 import { capitalize, count, fillTable, formatCount, h, makeTable, pill, setAttribute, setText, syncChildren } from "./dom.js";
 import { formatOffsets } from "./lanes.js";
-import { errorText } from "./notices.js";
 
 const HEADS = ["Partition", "Missed", "Records", "Reason", "Sent to the group"];
 const RANGES_MAX = 500;
@@ -14,19 +13,22 @@ export function makeMissed() {
   return { labels: h("span", { class: "chips" }), details: h("div", { class: "misses" }, sentences, table), sentences, table };
 }
 
-/** Add the single ranges to a group's totals, or the reason why they are unknown. */
-export async function loadMissedRanges({ group_id: group, missed }) {
-  if (missed.certain.length + missed.uncertain.length === 0) return;
-  try {
-    const got = await api.get(`v1/groups/missed?${new URLSearchParams({ group })}`);
-    missed.ranges = [...got.missed, ...got.uncertain.map((range) => ({ ...range, isUncertain: true }))];
-  } catch (error) {
-    missed.problem = `The single ranges are unknown: ${errorText(error)}`;
-  }
+/** Return a group's part of the totals of all groups. For an open card, ask again, with the single ranges. */
+export async function findMissed(group, all, isOpen) {
+  const isOwn = (entry) => entry.group_id === group;
+  const wantsRanges = isOpen && (all.totals.some(isOwn) || all.uncertain.some(isOwn));
+  const { totals, uncertain, doubts } = wantsRanges ? await api.get(`v1/groups/missed-totals?${new URLSearchParams({ group })}`) : all;
+  return { certain: totals.filter(isOwn), uncertain: uncertain.filter(isOwn), doubt: doubts.find(isOwn) };
+}
+
+function rangesOf(totals, isUncertain) {
+  return totals.flatMap((total) => total.ranges ?? []).map((range) => ({ ...range, isUncertain }))
+    .sort((a, b) => (a.topic > b.topic) - (a.topic < b.topic) || a.partition - b.partition || a.start_offset - b.start_offset);
 }
 
 export function fillMissed({ labels, details, sentences, table }, { missed }) {
-  const { certain, uncertain, doubt, ranges = [], problem } = missed;
+  const { certain, uncertain, doubt } = missed;
+  const ranges = [...rangesOf(certain, false), ...rangesOf(uncertain, true)];
   const offline = doubt?.offline ?? [];
   const isIncomplete = offline.length > 0 || (doubt !== undefined && uncertain.length === 0);
   const total = (verb, totals) => {
@@ -48,7 +50,6 @@ export function fillMissed({ labels, details, sentences, table }, { missed }) {
     doubt?.uncertainty && `${capitalize(doubt.uncertainty)}.`,
     offline.length > 0 && `The list is not final, because there is no running leader for ${offline.join(", ")}. Replicas shows how to get one.`,
     ranges.length > RANGES_MAX && `Only ${RANGES_MAX} of ${count(ranges.length)} ranges are listed. For all, run: minikafka lost --group NAME`,
-    problem,
   ].filter(Boolean);
   syncChildren(sentences, [...texts.entries()], () => h("li"), setText);
   syncChildren(table, ranges.length === 0 ? [] : [["all", [HEADS, ranges.slice(0, RANGES_MAX).map(rangeRow)]]], makeTable, fillTable);
