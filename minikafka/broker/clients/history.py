@@ -372,7 +372,9 @@ class ClientHistory:
             # Without a member id, only this shows that a consumer has come back after a fault.
             former = each.connection
             has_lost_coordinator = former.broker != connection.broker or not (former.is_open or former.has_left)
-            is_alike = each.readers and not each.member_id and each.client_id == connection.client_id
+            latest = max(each.readers, key=lambda reader: reader.last_fetch_ms, default=None)
+            has_closed = latest is None or (latest.has_left and not each.is_connected)
+            is_alike = not has_closed and not each.member_id and each.client_id == connection.client_id
             if has_lost_coordinator and is_alike and not each.is_gone:
                 each.connection, connection.consumers[group.name] = connection, each
                 break

@@ -160,12 +160,19 @@ class Ownership:
     def _fits(claim: Claim, holders: list[Reading], reading: Reading, offsets: range) -> bool:
         """Return True if a reading begins where, and after, the consumer of a claim had to."""
         if holders or (claim.question is None and claim.former):
-            return claim.consumer.is_connected and any(_continues(reading, each) for each in holders or claim.former)
+            # A consumer whose coordinator has just failed may find the new leader first.
+            coordinator = claim.consumer.connection
+            may_return = coordinator.has_lost_broker and reading.began_ms < coordinator.closed_ms + 5 * HOLD_MS
+            return (claim.consumer.is_connected or may_return) and any(
+                _continues(reading, each) for each in holders or claim.former
+            )
         if claim.question is None or _chosen_ms(reading) < claim.at_ms or not claim.consumer.is_connected:
             return False
         offset = claim.question.offset
-        if offset is None or offset not in offsets:
+        if offset is None:
             return reading.run_origin is not None
+        if offset not in offsets:
+            return reading.run_origin is not None and claim.consumer.reset_edge in (None, reading.run_origin)
         return offset == _wanted_offset(reading)
 
     @staticmethod
