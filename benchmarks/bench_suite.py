@@ -13,6 +13,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
@@ -27,6 +29,7 @@ from benchmarks.systems import ROOT, chosen, write_bytecode
 __all__ = ["main"]
 
 SUITE = ROOT / "benchmarks" / "typical_suite"
+TEST_TIMEOUT_S = 30
 
 
 class Run(NamedTuple):
@@ -44,7 +47,9 @@ def run_pytest(system: str, tests: Sequence[str]) -> Run:
         command += [] if system == "minikafka" else ["-p", "no:minikafka"]
         environment = os.environ | {"BENCH_SYSTEM": system, "PYTHONPATH": str(ROOT)}
         began = time.perf_counter()
-        subprocess.run(command, cwd=SUITE, env=environment, capture_output=True, check=False)
+        with suppress(subprocess.TimeoutExpired):  # pytest cannot interrupt a call that hangs in C
+            timeout_s = TEST_TIMEOUT_S * len(tests)
+            subprocess.run(command, cwd=SUITE, env=environment, capture_output=True, timeout=timeout_s, check=False)
         seconds = time.perf_counter() - began
         cases = ElementTree.parse(report).iter("testcase") if report.exists() else ()
         passed = {
@@ -53,6 +58,12 @@ def run_pytest(system: str, tests: Sequence[str]) -> Run:
             if len(case) == 0
         }
     return Run(seconds, passed)
+
+
+def passing_tests(system: str, tests: Sequence[str]) -> list[str]:
+    """Try each test in its own process, because a failed one can leave a client that retries for ever."""
+    with ThreadPoolExecutor(4) as pool:  # most of those that fail wait for their timeout
+        return [test for run in pool.map(lambda test: run_pytest(system, [test]), tests) for test in run.passed]
 
 
 def measure(system: str, tests: Sequence[str]) -> Run:
@@ -87,8 +98,7 @@ def main(rounds: int, peers: str) -> None:
     columns = {"minikafka": [measure("minikafka", tests) for _ in range(rounds)]}
     suites = table_of("peer", "tests that it passes", "peer, s", "minikafka, s", "minikafka ÷ peer")
     for peer in chosen(peers):
-        # A failed test can leave a client that retries for ever, so each one gets its own process at first.
-        shared = [test for test in tests if run_pytest(peer.name, [test]).passed]
+        shared = passing_tests(peer.name, tests)
         pairs = [(measure(peer.name, shared), measure("minikafka", shared)) for _ in range(rounds)]
         theirs, ours = (median(run.seconds for run in side) for side in zip(*pairs, strict=True))
         suites.add_row(
