@@ -10,15 +10,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal
+from typing import Any, Literal
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.request_journal import Entry
 
 type RuleChange = Literal["added", "spent", "removed"]
 type RuleListener = Callable[[ActiveFault, RuleChange], None]
@@ -170,7 +167,7 @@ class FaultRules:
     Attributes:
         active: the rules that can still fire.
         spent: the latest rules that have reached their limit, until they are removed.
-        waiting: the requests that a rule holds or delays now, oldest first. The journal gets them with their response.
+        waiting: the requests that a rule holds or delays now, oldest first, in the form of the journal's entries.
     """
 
     def __init__(
@@ -181,7 +178,7 @@ class FaultRules:
     ) -> None:
         self.active: tuple[ActiveFault, ...] = ()
         self.spent: tuple[ActiveFault, ...] = ()
-        self.waiting: dict[object, Entry] = {}
+        self.waiting: dict[object, tuple[Any, ...]] = {}
         self._listeners = listeners
         self._ended_unfired: tuple[ActiveFault, ...] = ()
         self._on_first_firing = on_first_firing

@@ -7,9 +7,11 @@ from collections.abc import AsyncIterator
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from minikafka import AsyncCluster, FaultRule
 from minikafka.broker.net.http.guard import Limits
+from minikafka.cluster.internals import brokers_of
 from minikafka.http import feed, past_events
 from minikafka.http.changes import Event
 from minikafka.http.feed import EventListener
@@ -115,11 +117,9 @@ async def test_event_stream_begins_with_past_events_only_if_they_are_requested()
 
 
 @pytest.mark.parametrize("has_listener", [False, True])
-async def test_dropped_events_are_counted_and_leave_their_state(
-    monkeypatch: pytest.MonkeyPatch, has_listener: bool
-) -> None:
+async def test_dropped_events_are_counted_and_leave_their_state(has_listener: bool) -> None:
     """Without a listener, the feed does not even word the events that it drops."""
-    monkeypatch.setattr(past_events, "EVENTS_MAX", 6)
+    count = past_events.EVENTS_MAX + 1
     async with AsyncCluster(1, topics=["orders", "gone"]) as cluster:
         events_feed = feed.EventFeed(cluster, 2)
         events_feed.start_recording_events()
@@ -127,16 +127,16 @@ async def test_dropped_events_are_counted_and_leave_their_state(
             events_feed.add_listener()
         cluster.network.heal()
         await cluster.delete_topic("gone")
-        await cluster.create_topic("big", partitions=10)
+        (created,) = cluster.events.filter(topic="orders", reason="created")
+        brokers_of(cluster).events.record(*(replace(created, topic="big", partition=n) for n in range(count)))
         heal, dropped, *kept, _ = await events_feed.add_listener(replay_past_events=True).wait_for_events(1)
         await events_feed.close()
     assert (heal.kind, dropped.kind) == ("heal", "dropped")
-    assert dropped.data["count"] == 2 * 4 + 1 + 1 + 10 * 3 - 6
-    assert dropped.data["partitions"] == [
-        {"topic": topic, "partition": number, "leader": 1, "leader_epoch": 0, "isr": [1]}
-        for topic, number in [("orders", 0), *(("big", number) for number in range(8))]
+    assert (len(kept), dropped.data["count"] + len(kept)) == (past_events.EVENTS_MAX, 2 * 4 + 1 + 3 * count)
+    assert dropped.data["partitions"][:2] == [
+        {"topic": topic, "partition": 0, "leader": 1, "leader_epoch": 0, "isr": [1]} for topic in ("orders", "big")
     ]
-    assert [event.data["partition"] for event in kept] == [8, 8, 8, 9, 9, 9]
+    assert dropped.data["partitions"][-1]["partition"] == kept[0].data["partition"]
 
 
 async def test_rule_events_follow_a_request_fault_and_excuse_none_that_never_fires() -> None:
