@@ -71,12 +71,13 @@ class Ownership:
             needs = needs or fitting
         else:  # A consumer that seeks need not ask for its offset, but one that has asked should have fitted.
             needs = [need for need in needs if need.holders or not need.claim.question] or needs
-        swapped = {} if fitting else self._rivals(reading, needs, offsets)
-        rivals = swapped | self._outdone_takers(reading, offsets)
+        swapped = [] if fitting else self._rivals(reading, needs, offsets)
+        outdone = [each for each in self._outdone_takers(reading, offsets) if each not in swapped]
+        rivals = dict.fromkeys(each.reading for each in (*swapped, *outdone))
         takings = self._take(reading, needs)
-        claims = [*(taking.claim for taking in takings), *dict.fromkeys(rivals.values())]
+        claims = [*(taking.claim for taking in takings), *dict.fromkeys(each.claim for each in (*swapped, *outdone))]
         for each in (*rivals, reading) if rivals else ():
-            each.connection.may_have_no_group |= not needs or len(rivals) > len(swapped)
+            each.connection.may_have_no_group |= not needs or bool(outdone)
             open_to_it = (claim for claim in claims if each not in claim.takers and claim.at_ms <= each.began_ms)
             takings += [self._add_taker(claim, each) for claim in open_to_it]
         return takings
@@ -93,25 +94,25 @@ class Ownership:
                     takings += self._take(each, [need for need in open_to_it if need.claim.group != consumer.group])
         return takings
 
-    def _rivals(self, reading: Reading, needs: list[_Need], offsets: range) -> dict[Reading, Claim]:
+    def _rivals(self, reading: Reading, needs: list[_Need], offsets: range) -> list[Taking]:
         """Return the readings that may have taken this one's claim, because they have met another need, or none."""
         earliest_ms = min((need.claim.at_ms for need in needs), default=0)
-        return {
-            taker: claim
+        return [
+            Taking(claim, taker)
             for claim in self._claims.namesake_claims(reading)
             if self._is_contested(claim, reading, offsets)
             for taker in claim.possible_takers()
             if earliest_ms <= taker.began_ms
-        }
+        ]
 
-    def _outdone_takers(self, reading: Reading, offsets: range) -> dict[Reading, Claim]:
+    def _outdone_takers(self, reading: Reading, offsets: range) -> list[Taking]:
         """Return the readings that have taken a claim without fitting it, although this one does."""
-        return {
-            taker: claim
+        return [
+            Taking(claim, taker)
             for claim in self._claims.namesake_claims(reading)
             if claim.is_weak and self._is_contested(claim, reading, offsets) and self._fits(claim, [], reading, offsets)
             for taker in claim.possible_takers()
-        }
+        ]
 
     def on_moved(self, reading: Reading, *, is_new: bool, found_end_ms: int = -1) -> list[Taking]:
         """Return the claims that a connection with owners meets by fetching at a new offset."""
