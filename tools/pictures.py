@@ -84,7 +84,7 @@ def record_search(page: Any) -> None:
         write_orders(kafka)
         page.goto(f"{server.url}/#records/orders//espresso")
         page.click("#records summary >> nth=2")
-        page.wait_for_selector("#records .whole")
+        page.wait_for_selector("#records .steps")
         page.mouse.move(0, 0)
         page.screenshot(path=FOLDER / "records.png")
         page.goto("about:blank")
