@@ -72,7 +72,8 @@ class Ownership:
         else:  # A consumer that seeks need not ask for its offset, but one that has asked should have fitted.
             needs = [need for need in needs if need.holders or not need.claim.question] or needs
         swapped = [] if fitting else self._rivals(reading, needs, offsets)
-        outdone = [each for each in self._outdone_takers(reading, offsets) if each not in swapped]
+        offered = {each.claim for each in (*needs, *swapped)}
+        outdone = [each for each in self._outdone_takers(reading, offsets) if each.claim not in offered]
         rivals = dict.fromkeys(each.reading for each in (*swapped, *outdone))
         takings = self._take(reading, needs)
         claims = [*(taking.claim for taking in takings), *dict.fromkeys(each.claim for each in (*swapped, *outdone))]
