@@ -51,7 +51,8 @@ def test_loss_has_the_records_and_an_event_while_the_former_leader_is_down():
         assert s.lost_records("orders") == written
         (event,) = s.cluster.events.filter(kind="loss")
         assert (event.start_offset, event.end_offset, event.count, event.broker) == (1, 3, 2, follower)
-        assert s.cluster.summary().splitlines()[0] == str(event)
+        # The summary does not advise what the producer has done.
+        assert s.cluster.summary().splitlines()[0] == str(event).replace("acks=all and ", "")
         assert s.cluster.events.filter(reason="unclean") == s.cluster.events.filter(kind="leader", reason="unclean")
 
     play(scenario)
