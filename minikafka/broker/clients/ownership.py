@@ -72,7 +72,7 @@ class Ownership:
         else:  # A consumer that seeks need not ask for its offset, but one that has asked should have fitted.
             needs = [need for need in needs if need.holders or not need.claim.question] or needs
         swapped = [] if fitting else self._rivals(reading, needs, offsets)
-        offered = {each.claim for each in (*needs, *swapped)}
+        offered = {need.claim for need in needs} | {each.claim for each in swapped}
         outdone = [each for each in self._outdone_takers(reading, offsets) if each.claim not in offered]
         rivals = dict.fromkeys(each.reading for each in (*swapped, *outdone))
         takings = self._take(reading, needs)
