@@ -293,7 +293,7 @@ def _fault_row(fault: Mapping[str, Any]) -> Sequence[str]:
     shown = [
         name if value is True else f"{name}={value}"
         for name, value in fault.items()
-        if name not in ("id", "fired", "api") and value is not None and value is not False
+        if name not in ("id", "fired", "api", "selection", "effect") and value is not None and value is not False
     ]
     return str(fault["id"]), fault["api"] or "any", str(fault["fired"]), ",".join(shown)
 
