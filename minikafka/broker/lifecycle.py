@@ -149,7 +149,7 @@ class BrokerLifecycle:
             if granted or silent or clock.monotonic_ms() >= deadline_ms:
                 return
             await self._services.purgatory.sleep(pause_ms)
-            pause_ms = min(2 * pause_ms, self._interval_ms) if config.shortcuts_enable else self._interval_ms
+            pause_ms = min(2 * pause_ms, self._interval_ms) if self._hurries_shutdowns else self._interval_ms
 
     async def _request_shutdown(self) -> bool:
         """Ask once; return True if the broker may stop, or if another request is useless."""
@@ -205,13 +205,17 @@ class BrokerLifecycle:
                 deadline_ms = self._deadline_after(self._pause_after_heartbeat_ms(sent_ms))
                 await services.metadata.wait_until(partial(self._is_report_awaited, reported), deadline_ms)
 
+    @property
+    def _hurries_shutdowns(self) -> bool:
+        return self._services.config.shortcuts_enable
+
     def _is_report_awaited(self, reported_offset: int, image: MetadataImage) -> bool:
         """Return True if a broker's shutdown waits until this one reports that it knows the new leaders.
 
         DIVERGENCE(shutdown-reported-at-once): in Kafka, that report waits for the next regular heartbeat.
         """
         return (
-            self._services.config.shortcuts_enable
+            self._hurries_shutdowns
             and image.offset > reported_offset
             and any(each.in_controlled_shutdown and not each.fenced for each in image.brokers.values())
         )

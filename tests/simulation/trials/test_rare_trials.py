@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock, patch
 
 import pytest
 
+from minikafka.broker.lifecycle import BrokerLifecycle
 from minikafka.sim.runner.job import Job
 from minikafka.sim.runner.seed_runner import run_seeds
 from tests.trials.trial import Trial, run_trial
@@ -19,9 +20,15 @@ def verdict(seed, profile, target="tests.trials.trial:run_trial"):
     return report.verdict
 
 
+def run_with_slow_shutdowns(seed, trace_file=None, **options):
+    """The seed of the first test reaches its state only if a shutdown takes as long as on Kafka."""
+    with patch.object(BrokerLifecycle, "_hurries_shutdowns", False):
+        return run_trial(seed, trace_file, **options)
+
+
 def run_without_elections(seed, trace_file=None, **options):
     with patch.object(Trial, "_elect_leaders_of_stranded_partitions", AsyncMock()):
-        return run_trial(seed, trace_file, **options)
+        return run_with_slow_shutdowns(seed, trace_file, **options)
 
 
 def run_without_waiting_for_results(seed, trace_file=None, **options):
@@ -30,7 +37,7 @@ def run_without_waiting_for_results(seed, trace_file=None, **options):
 
 
 def test_trial_requests_an_unclean_election_if_only_a_removed_replica_is_eligible():
-    assert verdict(70013, "storm") == "ok"
+    assert verdict(70013, "storm", f"{__name__}:run_with_slow_shutdowns") == "ok"
     assert verdict(70013, "storm", f"{__name__}:run_without_elections") == "violation:R21", "find another seed"
 
 
