@@ -6,6 +6,8 @@ import { Picture } from "./picture.js";
 import { linkTo, selectInPlace, selection } from "./selection.js";
 
 const PAUSE_MS = 250;
+// The title and the URL round a period alike, so that a reload shows the same title.
+const inMs = (seconds) => Math.round(seconds * 1_000);
 
 export class ClusterHistory {
   #live = new LiveSteps();
@@ -53,7 +55,7 @@ export class ClusterHistory {
       top: "cluster",
       live: true,
       time: (at, digits) => (digits === undefined ? clock(at * 1_000).replace(/\.000$/, "") : clock(at * 1_000)),
-      period: (from, to) => `from ${moment(from * 1_000)} to ${moment(to * 1_000)}`,
+      period: (from, to) => `from ${moment(inMs(from))} to ${moment(inMs(to))}`,
       changed: () => this.#writeUrlSoon(),
     });
     const { partitions, brokers, controllers, periods } = this.#live;
@@ -93,7 +95,7 @@ export class ClusterHistory {
     this.#writing = setTimeout(() => {
       if (selection().view !== "history" || !this.#isChosen) return;
       const { partition, offset, period } = this.#picture.choice;
-      const parts = [this.#live.partitions[partition] ?? "", offset, ...period.map((at) => +at.toFixed(3))];
+      const parts = [this.#live.partitions[partition] ?? "", offset, ...period.map((at) => inMs(at) / 1_000)];
       if (parts.at(-1) === "") parts.pop();
       this.#written = linkTo("history", ...parts);
       selectInPlace("history", ...parts);
