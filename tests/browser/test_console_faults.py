@@ -36,7 +36,7 @@ def up(kafka: Cluster) -> Iterator[Up]:
         yield Up(kafka.bootstrap_servers, server.url)
 
 
-def test_request_fault_has_a_beginning_its_hits_and_an_end(
+def test_history_shows_the_start_end_and_hit_count_of_a_request_fault(
     page: Any, kafka: Cluster, up: Up, shots: Callable[[str], None]
 ) -> None:
     words = "(Produce for topic orders: gets NOT_ENOUGH_REPLICAS)"
@@ -133,7 +133,7 @@ def test_advice_for_a_sole_replica_names_the_control_that_helps(
         expect(page.locator("#log-offline")).to_be_hidden()
 
 
-def test_notes_of_a_saved_picture_have_numbers_of_their_own(
+def test_saved_history_picture_numbers_each_fault_separately(
     page: Any, kafka: Cluster, up: Up, shots: Callable[[str], None]
 ) -> None:
     opened(page, up, "history")

@@ -88,7 +88,7 @@ def test_card_lists_every_range_and_marks_a_total_that_is_not_final(
     expect(card.locator("summary")).to_contain_text("missed 90 records: reset")
 
 
-def test_card_and_groups_describe_name_an_uncertain_gap(
+def test_console_and_cli_show_records_that_a_group_may_have_missed(
     page: Any, kafka: Cluster, up: Up, shots: Callable[[str], None]
 ) -> None:
     kafka.create_topic("alerts")
@@ -133,7 +133,7 @@ def test_group_of_the_new_protocol_has_its_member_and_a_reset_that_asks_for_a_to
     expect(card.locator("summary")).to_contain_text("lag 0")
 
 
-def test_share_group_has_its_member_and_an_unknown_lag(
+def test_console_shows_a_share_groups_member_and_its_lag_as_unknown(
     page: Any, kafka: Cluster, up: Up, shots: Callable[[str], None]
 ) -> None:
     kafka.create_topic("jobs")

@@ -37,7 +37,7 @@ def run(tmp_path, language, style, fault, *, values=judge.ALL_DIFFERENT, partiti
     return row, account, unmet_expectations(experiment_of(file_text(tables), is_virtual=False), row)
 
 
-def test_copies_after_lost_responses_fail_the_expectation_and_the_fix_prevents_them(tmp_path):
+def test_experiment_fails_on_duplicates_after_lost_responses_until_its_advice_is_followed(tmp_path):
     row, account, unmet = run(tmp_path, "python", "pipelining", "lost responses")
     assert unmet == [
         f"duplicated is {account.copies}; the file expects at most 0.",
@@ -48,7 +48,7 @@ def test_copies_after_lost_responses_fail_the_expectation_and_the_fix_prevents_t
     assert run(tmp_path, "python", "idempotent", "lost responses")[2] == []
 
 
-def test_overtaken_records_fail_the_expectation_and_the_fix_prevents_them(tmp_path):
+def test_experiment_fails_on_reordered_records_until_its_advice_is_followed(tmp_path):
     row, _, unmet = run(tmp_path, "node", "pipelining", "refusals")
     assert row.reordered
     assert unmet == [f"reordered is at least {row.reordered}; the file expects at most 0."]

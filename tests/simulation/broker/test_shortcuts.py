@@ -285,7 +285,7 @@ def test_next_transaction_waits_for_the_markers_of_the_previous_one():
     ],
     ids=["slow link", "races", "config"],
 )
-def test_next_transaction_does_not_wait_for_delayed_markers(fault, options):
+def test_next_transaction_gets_concurrent_transactions_if_markers_are_delayed(fault, options):
     result = sim.run(refused_transactions(fault), seed=1, keep_trace=False, **options)
     assert (result.error, result.value) == (None, True)
 
