@@ -128,8 +128,8 @@ bench: $(VENV)/.installed-test
 	$(PY) -m benchmarks.bench_wire $(ARGS)
 
 judge: $(VENV)/.installed-judge build/node/.installed
-	$(PY) -m benchmarks.judge.planted_bugs
-	$(PY) -m benchmarks.judge $(ARGS)
+	$(PY) -m tests.judges.verdicts.planted_bugs
+	$(PY) -m tests.judges verdicts $(ARGS)
 
 fix: $(VENV)/.installed-dev
 	$(PY) -m ruff check --fix .

@@ -1,4 +1,4 @@
-"""The generated services, their truth and the planted bugs of benchmarks/judge/ are sound."""
+"""The generated services, their truth and the planted bugs of tests/judges/verdicts/ are sound."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from benchmarks.judge.design import Design, is_buildable
-from benchmarks.judge.generator import RIGHT_VALUES, design_of, twin_of
-from benchmarks.judge.planted_bugs import BUGS, JUDGE, TESTS
-from benchmarks.judge.practices import objection_to
-from benchmarks.judge.truth import MISTAKES, TWINS, mistakes_of, outcome_of, true_causes
 from minikafka.check.anomaly_cause import AnomalyCause
 from tests.house.tree import ROOT
+from tests.judges.verdicts.design import Design, is_buildable
+from tests.judges.verdicts.generator import RIGHT_VALUES, design_of, twin_of
+from tests.judges.verdicts.planted_bugs import BUGS, JUDGE, TESTS
+from tests.judges.verdicts.practices import objection_to
+from tests.judges.verdicts.truth import MISTAKES, TWINS, mistakes_of, outcome_of, true_causes
 
 
 @pytest.fixture(scope="module")

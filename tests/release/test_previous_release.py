@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 
 from tests.house.tree import ROOT
+from tests.judges.experiments.time_truth import EXACT_S
 from tests.release.breaks import assert_intended
 from tests.release.releases import extract_package, released_versions
 from tests.release.running import run_python
-from tests.support.experiment_time_truth import EXACT_S
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
@@ -24,7 +24,7 @@ EXPERIMENT_SEEDS = 20
 JUDGE_EXPERIMENTS = """
 import json, logging, sys
 import minikafka
-from tests.support.experiment_time_truth import TimedRun, draw_file, wrong_times_and_rates
+from tests.judges.experiments.time_truth import TimedRun, draw_file, wrong_times_and_rates
 from minikafka.bench.experiment import ExperimentFailed
 
 logging.disable()
@@ -52,7 +52,7 @@ def previous(tmp_path):
 
 
 def test_waits_that_were_correct_in_the_previous_release_are_still_correct(previous, tmp_path):
-    judge = ["-m", "tests.wait_judge", "--seeds", WAIT_SEEDS]
+    judge = ["-m", "tests.judges", "waits", "--seeds", WAIT_SEEDS]
     before = run_python([*judge, "--source", str(previous), "--output", "before.jsonl"], tmp_path)
     assert " 0 failed" in before.stdout, before.stdout + before.stderr
     now = run_python([*judge, "--output", "now.jsonl"], tmp_path)

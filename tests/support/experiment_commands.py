@@ -13,8 +13,8 @@ from typing import NamedTuple
 from minikafka.bench.run.clusters import open_bench_cluster
 from minikafka.bench.run.row_run import _ExperimentRun
 from tests.house.tree import ROOT
+from tests.judges.experiments.truth import experiment_of
 from tests.support.experiment_files import LEADER, file_text
-from tests.support.experiment_truth import experiment_of
 
 KAFKAJS = ROOT / "build" / "node" / "node_modules" / "kafkajs"
 PYTHON = """

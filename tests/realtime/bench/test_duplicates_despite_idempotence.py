@@ -7,7 +7,7 @@ import pytest
 pytest.importorskip("confluent_kafka")
 
 from minikafka.bench.run.row_run import run_on_sockets
-from tests.support.experiment_truth import experiment_of
+from tests.judges.experiments.truth import experiment_of
 
 pytestmark = [pytest.mark.client, pytest.mark.slow, pytest.mark.long]
 

@@ -9,9 +9,9 @@ pytest.importorskip("aiokafka")
 pytest.importorskip("confluent_kafka")
 
 from minikafka.bench.figures import format_metric, unmet_expectations
-from tests.support import judge_duplicates_of_commands as judge
+from tests.judges.experiments import command_duplicates as judge
+from tests.judges.experiments.truth import experiment_of
 from tests.support.experiment_files import file_text
-from tests.support.experiment_truth import experiment_of
 
 pytestmark = [
     pytest.mark.client,

@@ -9,7 +9,7 @@ pytest.importorskip("confluent_kafka")
 
 from minikafka.bench.file.sweep import parse_and_expand_sweep
 from minikafka.bench.run.row_run import run_on_sockets
-from tests.support.experiment_event_truth import PHASES, EventTruth
+from tests.judges.experiments.event_truth import PHASES, EventTruth
 from tests.support.experiment_table import CLIENT_KINDS, file_of, one_row_for_each_kind
 
 pytestmark = pytest.mark.slow

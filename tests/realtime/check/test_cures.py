@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 
-from benchmarks.judge.advice.broken_services import SERVICES
-from benchmarks.judge.advice.trial import CURED, ROOT, try_first_cure
+from tests.judges.advice.broken_services import SERVICES
+from tests.judges.advice.trial import CURED, ROOT, try_first_cure
 
 pytestmark = [pytest.mark.client, pytest.mark.nightly, pytest.mark.timeout(3600)]
 

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from benchmarks.judge.design import Design
-from benchmarks.judge.practices import objection_to
 from minikafka.check.check_options import read_options
 from minikafka.check.checking import run_check_and_write_reports
 from tests.house.tree import ROOT
+from tests.judges.verdicts.design import Design
+from tests.judges.verdicts.practices import objection_to
 
 pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
 
@@ -32,7 +32,7 @@ RETRIES = Design(errors="reroute", retry_topic="careful", declines="dead-letters
 )
 def test_service_gets_its_own_cause_and_a_new_fix(design: Design, options: dict[str, Any], causes: list[str]) -> None:
     given = {
-        "program": [sys.executable, "-m", "benchmarks.judge.service", json.dumps(design._asdict())],
+        "program": [sys.executable, "-m", "tests.judges.verdicts.service", json.dumps(design._asdict())],
         "folder": str(ROOT),
         "topic": "orders",
         "input": '{"id": "{id}", "cents": {n}}',

@@ -10,8 +10,8 @@ pytest.importorskip("aiokafka")
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.row_run import run_virtually
-from tests.support.experiment_event_truth import EventTruth
-from tests.support.experiment_truth import experiment_of
+from tests.judges.experiments.event_truth import EventTruth
+from tests.judges.experiments.truth import experiment_of
 
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]

@@ -6,7 +6,7 @@ pytest.importorskip("aiokafka")
 
 from minikafka.bench.figures import unmet_expectations
 from minikafka.bench.run.row_run import run_virtually
-from tests.support.experiment_truth import experiment_of
+from tests.judges.experiments.truth import experiment_of
 
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]

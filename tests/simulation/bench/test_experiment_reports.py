@@ -10,9 +10,9 @@ from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.row_run import run_virtually
 from minikafka.faults import BrokerFault, LinkFault
 from minikafka.faults.effect import CLIENTS, Effect, Links
-from tests.support.experiment_event_truth import PHASES, EventTruth, explained_seconds
+from tests.judges.experiments.event_truth import PHASES, EventTruth, explained_seconds
+from tests.judges.experiments.truth import Truth, experiment_of
 from tests.support.experiment_table import BROKER_ROLES, CLIENT_KINDS, CLIENT_ROLES, ROWS, ROWS_BY_NAME, Row, file_of
-from tests.support.experiment_truth import Truth, experiment_of
 
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]

@@ -10,8 +10,8 @@ from minikafka.bench.run import lower_bounds
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.rates import Rates
 from minikafka.bench.run.time_series import LatencyHistogram
+from tests.judges.experiments.time_truth import TimedRun, wrong_times_and_rates
 from tests.support.experiment_files import LEADER
-from tests.support.experiment_time_truth import TimedRun, wrong_times_and_rates
 
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]

@@ -8,8 +8,8 @@ pytest.importorskip("aiokafka")
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.run import availability, causes, log_reading
 from minikafka.cluster.client.admin_client import AdminClient
+from tests.judges.experiments.truth import Truth, experiment_of, failed_cures
 from tests.support.experiment_files import experiment_files
-from tests.support.experiment_truth import Truth, experiment_of, failed_cures
 
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]

@@ -1,6 +1,6 @@
 """Consumers with kafkajs, Sarama, franz-go and kafka-go that obey lines of text, for the judges.
 
-They take the arguments and orders of tests/miss_judge/consumers.py, and make the same reports. For the judge of
+They take the arguments and orders of tests/judges/misses/consumers.py, and make the same reports. For the judge of
 waits, they can do a little more:
 
 - `topic` may list several topics, separated by commas. The positions are then meaningless.

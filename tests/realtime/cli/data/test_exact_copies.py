@@ -20,7 +20,7 @@ from minikafka import AsyncCluster, Cluster, FaultRule, Record
 from minikafka.cli import main
 from minikafka.cluster.client.cluster_connections import CLIENT_ID, RemoteCluster
 from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
-from tests.support.copy_judge import run_copy
+from tests.judges.copies import run_copy
 from tests.support.patience import PATIENCE_S, until
 from tests.support.projects import Project
 

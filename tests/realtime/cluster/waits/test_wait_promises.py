@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.wait_judge.seeds import run_seed
-from tests.wait_judge.verdicts import judge
+from tests.judges.waits.seeds import run_seed
+from tests.judges.waits.verdicts import judge
 
 pytestmark = [pytest.mark.client, pytest.mark.long]
 

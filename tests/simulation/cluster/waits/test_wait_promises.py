@@ -4,9 +4,9 @@ import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 
 from minikafka import FaultRule, sim
-from tests.wait_judge.planted_bugs import plant
-from tests.wait_judge.seeds import run_seed
-from tests.wait_judge.verdicts import EXCEPTIONS, judge
+from tests.judges.waits.planted_bugs import plant
+from tests.judges.waits.seeds import run_seed
+from tests.judges.waits.verdicts import EXCEPTIONS, judge
 
 CONFIG = {"offsets.topic.num.partitions": 1}
 FIRST = TopicPartition("orders", 0)

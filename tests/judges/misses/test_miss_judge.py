@@ -1,0 +1,69 @@
+"""A sample of the judge's seeds, and bugs in the ledger that the sample must find."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from minikafka.broker.clients.group_ledger import GroupLedger
+from minikafka.broker.clients.trail import Trail
+from minikafka.cluster.missed.miss_finder import MissFinder
+from tests.judges.misses.runs import run_on_sockets, simulate
+
+SEEDS = (0, 1, 7, 54, 57, 67, 93, 126, 129, 166, 190, 205, 243, 269, 270, 317, 324, 348, 415, 420, 421, 451)
+"""From 7 on, each has shown a bug, most of them with `assign()` or a re-created topic."""
+
+
+def name_every_skip_a_seek(trail, origin, move, reason, add_skip=Trail._add_skip, **options):
+    add_skip(trail, origin, move, "seek", **options)
+
+
+PLANTED_BUGS = {
+    "deletions are not noted": ("not listed", GroupLedger, "on_deleting", lambda *_: None),
+    "every skip is a seek": ("wrong reason", Trail, "_add_skip", name_every_skip_a_seek),
+    "a commit confirms nothing": ("was received", Trail, "confirm", lambda *_: None),
+    "markers count as records": (
+        "no readable record",
+        MissFinder,
+        "_records_in",
+        lambda finder, partition, gap: [(gap.start, gap.end, gap.epoch)],
+    ),
+}
+"""A part of the problem that the judge must report, and what replaces a method."""
+
+
+@pytest.mark.slow
+@pytest.mark.wide
+@pytest.mark.parametrize("seed", SEEDS)
+def test_ranges_agree_with_the_consumers(seed):
+    outcome = simulate(seed)
+    assert outcome.problems == []
+    assert not any("ended early" in name for name in outcome.counts)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", [79, 80, 100, 134, 208, 636])
+def test_no_consumer_of_a_crowd_is_taken_for_another(seed):
+    """In these seeds, a reader without a group begins just before a consumer, or a commit precedes the first fetch."""
+    # Only the first run of a process with a fixed order of sets always takes the same course.
+    command = [sys.executable, "-m", "tests.judges", "misses", "--crowds", "--seeds", f"{seed}:{seed + 1}"]
+    result = subprocess.run(command, cwd=Path(__file__).parents[3], capture_output=True, text=True, check=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("bug", PLANTED_BUGS)
+def test_sample_finds_a_planted_bug(bug, monkeypatch):
+    expected, *replacement = PLANTED_BUGS[bug]
+    monkeypatch.setattr(*replacement)
+    assert any(expected in problem for seed in SEEDS for problem in simulate(seed).problems)
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("library", ["confluent-classic", "confluent-consumer", "kafka-python"])
+@pytest.mark.parametrize("seed", range(3))
+def test_ranges_agree_with_real_clients_on_sockets(seed, library):
+    assert run_on_sockets(seed, library).problems == []
