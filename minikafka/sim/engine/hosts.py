@@ -185,6 +185,7 @@ class Host:
         on_crash: functions that are called after each crash.
         program: the coroutine function that runs after each restart.
         powered: False between a power loss and the restart; the machine sends nothing then.
+        power_losses: counts them, because each ends the retransmissions of all earlier connections.
         crashed_ns: virtual time of the last crash; -1 before the first one.
         was_used: True if a task or a callback has ever been given to the machine.
         skew_ns: how far the wall clock is ahead. The monotonic clock is never skewed.
@@ -198,6 +199,7 @@ class Host:
         self.disk: PowerLoss | None = None
         self.on_crash: list[Callable[[], None]] = []
         self.powered = True
+        self.power_losses = 0
         self.was_used = False
         self.crashed_ns = -1
         self.skew_ns = 0
@@ -273,6 +275,7 @@ class Host:
         self.network.bury(incarnation)
         incarnation.listeners.clear()
         self.powered = mode != "power"
+        self.power_losses += not self.powered
         for transport in list(incarnation.transports.values()):
             transport.on_process_died(silent=not self.powered)
         if not self.powered and self.disk is not None:

@@ -73,6 +73,7 @@ class Pipe:
         "_held",
         "_last_ns",
         "_network",
+        "_power_losses",
         "_retrying_since",
         "_sent",
         "_target_host",
@@ -87,6 +88,7 @@ class Pipe:
         self.source = source
         self.target = target
         self._network = network
+        self._power_losses = source.incarnation.host.power_losses
         self._target_host = target.incarnation.host
         self._there = source.incarnation.host.name, self._target_host.name
         self._back = self._there[::-1]
@@ -216,8 +218,8 @@ class Pipe:
         loop.schedule_at_ns(loop.now_ns + delay_ns, self._retransmit)
 
     def _retransmit(self) -> None:
-        if not self.source.incarnation.host.powered:
-            return
+        if self.source.incarnation.host.power_losses != self._power_losses:
+            return  # the kernel has lost its buffers, even if the machine runs again
         loop = self._network.loop
         since = self._retrying_since
         assert since is not None

@@ -384,3 +384,27 @@ def test_network_partition_in_mid_stream_preserves_byte_order() -> None:
         return b"".join(cast("bytes", data) for _, data in seen)
 
     assert value(main) == b"onetwo"
+
+
+@pytest.mark.parametrize(("mode", "arrives"), [("kill", True), ("power", False)])
+def test_only_a_kernel_that_kept_running_retransmits_after_a_crash(mode, arrives) -> None:
+    """The machine runs again before the next retransmission is due."""
+
+    async def main(loop: SimLoop) -> list[object]:
+        seen = serve(loop)
+
+        async def write_into_a_cut() -> None:
+            await asyncio.sleep(1)
+            _, writer = await dial()
+            loop.network.partition("client", "server")
+            writer.write(b"x")
+
+        await on(loop, "client", write_into_a_cut())
+        await asyncio.sleep(10)
+        loop.network.host("client").crash(mode)
+        loop.network.host("client").restart()
+        loop.network.heal()
+        await asyncio.sleep(120)
+        return [data for _, data in seen]
+
+    assert (b"x" in value(main)) is arrives
