@@ -32,11 +32,13 @@ class LostRecords:
     def lost_records(self, topic: str) -> list[Record]:
         """Return the records that a topic has lost since the cluster started, each with its former offset.
 
-        A record is lost if a leader accepted it with acks=1, or it was committed, and a later leader
-        started without it. The list is ordered by partition, and then in the order of the writes, so an
-        offset can occur twice. `events.filter(kind="loss")` gives the causes.
+        A record is lost if a new leader does not have it, although an earlier leader had accepted it with
+        `acks=1` or had committed it. `events.filter(kind="loss")` gives the causes.
 
-        Call `wait_for_leader` first, because the next leader of a partition may add to the list.
+        The list is ordered by partition, and then in the order of the writes. A new leader reuses the offsets
+        of lost records, so an offset can occur twice.
+
+        After a fault, call `wait_for_leader` first, because the list is not final until each partition has a leader.
 
         Args:
             topic: name of the topic.
@@ -44,9 +46,8 @@ class LostRecords:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE while a partition has no leader, or
                 waits for a copy of damaged records. `wait_until` retries after this error.
-            RuntimeError: the cluster has not kept all lost records, for example because they exceed
-                64 MiB. The message has their number. Or it cannot know them, for example because no leader can
-                ever be elected. The message names the partitions.
+            RuntimeError: the list would be incomplete, and the message says why. For example, the lost records
+                exceed the 64 MiB that the cluster keeps, or a partition can never get a leader again.
         """
         report = self._losses.report(topic)
         if report.unknown:
@@ -60,11 +61,11 @@ class LostRecords:
     def committed_by(self, record: Record) -> list[str]:
         """Return the sorted names of the groups that had committed past a record when it was lost.
 
-        These groups may process the record twice if you write it again. A later commit does not
-        count, because a new record may have the same offset.
+        These groups may process the record twice if you write it again. A commit after the loss
+        does not count, because it may concern a new record at the same offset.
 
         Args:
-            record: one of `lost_records`.
+            record: one of the records that `lost_records` returns.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.

@@ -32,7 +32,7 @@ class BrokerState:
     Args:
         condition: "up", "paused" or "down".
         fenced: True if the controller has fenced it; None if it is not registered, or the metadata is unknown.
-        host, port, rack: as registered; None in the same cases.
+        host, port, rack: the values that the broker has registered; None if `fenced` is None.
         halt_reason: why the broker has halted by itself, for example on a full disk, and the fix; otherwise None.
     """
 
@@ -75,8 +75,9 @@ class Overview:
         brokers: all brokers, running or not, in order of their ids.
         topics: the topics by name; empty if they are unknown, so check `topics_problem`.
         timestamp_ms: time of this state, in milliseconds since 1970.
-        controllers: the dedicated controllers, which never register.
-        quorum_problem: why no controller can be elected, or which vote is lost, and the fix.
+        controllers: the dedicated controllers. They do not register as brokers, so their `fenced` is None.
+        quorum_problem: why no controller can be elected, or which voter has lost its vote, with the fix;
+            None if the metadata quorum has no such problem.
         topics_problem: why the metadata is unknown, for example because no broker is running; otherwise None.
     """
 

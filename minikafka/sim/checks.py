@@ -124,7 +124,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
 
 
 def replicas_agree(simulation: Simulation) -> str | None:
-    """Check that all running replicas of each partition hold the same bytes (rule R21)."""
+    """Check that all running replicas of each partition hold the same bytes."""
     cluster = simulation.cluster
     for topic in _topic_names(simulation):
         for state in _partition_states(simulation, topic):

@@ -234,8 +234,8 @@ def run(
         time_limit_s: virtual seconds until the run ends with `TimeLimit`; None for no limit.
         keep_trace: record the events for `Result.timeline`.
         random_faults: if False, `Simulation.chaos` injects no faults, and only repairs yours.
-        check_invariants: False skips the broker invariants, which is faster. Stories then have
-            no records, and `Simulation.acked` fails.
+        check_invariants: False skips the broker invariants, which is faster. The report of a
+            failure then does not show what happened to records, and `Simulation.acked` fails.
     """
     if scenario is not _empty_scenario:
         warm_up_simulator()

@@ -431,7 +431,7 @@ class Simulation:
         Args:
             name: name of the broken rule.
             text: description of the problem.
-            subject: the partition, record or group concerned; it selects the failure's story.
+            subject: the partition, record or group concerned. The report of the failure shows its history.
         """
         self.loop.trace.record(self.loop.now_ns, "violation", f"{name} {text}")
         self.loop.abort_run(Violation(name, text, subject))
@@ -491,7 +491,7 @@ class Simulation:
         return self.cluster.committed_by(record)
 
     def missed_records(self, group: str) -> list[MissedRange]:
-        """Return the records that a group has passed over or can no longer read; see `AsyncCluster.missed_records`.
+        """Return the ranges of records that a group has missed; see `AsyncCluster.missed_records`.
 
         Args:
             group: the group id.
@@ -546,7 +546,7 @@ class Simulation:
             core: wait only for the brokers with these ids; the others may stay broken.
 
         Raises:
-            Violation: the cluster did not recover in time (rules L1, L2, L3, L4 and L8).
+            Violation: the cluster did not recover in time. The message says what is still wrong.
         """
         in_flight_from = self.now + timeout - min(_IN_FLIGHT_S, timeout / 2)
         earlier_ends = None
@@ -596,10 +596,11 @@ class Simulation:
     def at(self, seconds: float, function: Fault | Callable[..., Any], *args: Any, **options: Any) -> None:
         """Cause a fault or call a function at a virtual time: `s.at(4.5, faults.Crash(2, "power"))`.
 
-        A fault that is impossible at that time has no effect, for example the restart of a
-        broker that is up. The timeline shows a note then. Any other exception fails the run, and so
-        does a fault whose topic never exists, or whose host never runs anything.
-        A coroutine function runs until it ends, or until `chaos` or `calm` repairs all faults.
+        A fault that is impossible at that time has no effect, and only adds a note to the timeline. An example
+        is the restart of a broker that is up. However, the run fails if a fault names a topic that never exists,
+        or a host that never runs anything. It also fails if your function raises any other exception.
+
+        An async function runs until it returns, or until `chaos` or `calm` repairs all faults.
 
         Args:
             seconds: virtual seconds since the start of the run.
@@ -658,7 +659,8 @@ class Simulation:
     ) -> asyncio.Task[None]:
         """Cause random faults of these kinds until a given time, then repair everything.
 
-        Await the returned task to wait until the faults are repaired.
+        The method returns a task at once. Await that task to wait until the faults are repaired, as in
+        `await s.chaos(sim.kill, sim.partition, until=30)`.
 
         Args:
             kinds: the kinds of faults, for example `sim.kill`, `sim.partition`; or `*sim.ALL_KINDS`. Without kinds,

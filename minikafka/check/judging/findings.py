@@ -59,7 +59,7 @@ class Finding(Struct, frozen=True):
         cures: the suggested fixes; none if the cause is unknown.
         records: number of records with the anomaly, in all runs.
         seeds: the seeds of the runs with the anomaly, in order.
-        tried: None if no setting of a client was found to prevent the anomaly.
+        tried: the client settings with which the anomaly did not recur; None if the check has found none.
         marks: for the picture, the time and the kind of each step of the run, and True if the
             step concerns the record.
         fatal_s: the time of the step that made the anomaly final, if the steps show one.
@@ -67,7 +67,7 @@ class Finding(Struct, frozen=True):
         episode: the name of the episode with the story; empty in a simulation.
         episodes: the names of all episodes with the anomaly.
         faults: the faults of the story's episode, which is the episode with the fewest faults.
-        is_avoidable: False for a repeat that a fault forces on any at-least-once consumer.
+        is_avoidable: False for a repeat that no at-least-once consumer could avoid, such as one after a kill.
         alternative_causes: other causes that the run cannot rule out.
         has_kept_running: True if one of the records was lost without a kill or another exit.
         facts: what the run shows about the record, including the evidence of the cause.

@@ -69,8 +69,8 @@ class Verdict:
         runs: the number of runs with faults that were judged.
         findings: one for each cause, the worst first. The application passes if there is none.
         accepted: the repeats that `repeats` or `at_least_once` accepts.
-        remarks: sentences about things that the application need not survive, and about limits
-            of the verdict.
+        remarks: sentences that do not fail the check. They name what it has not compared, and harm from faults
+            that the application need not survive.
         covered: the seeds in which each fault took place.
         not_covered: the reason for each fault that did not take place.
         seconds: the time that the check took.

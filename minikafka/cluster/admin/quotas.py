@@ -32,14 +32,15 @@ class QuotaAdmin:
     ) -> None:
         """Replace the quotas of a user, a client id or an IP address.
 
-        Each broker applies the quotas on its own, as in Kafka. They are in effect when this method
-        returns. A quota that is not given is removed. Name at least one of `user`, `client_id` and
-        `ip`.
+        For example, `set_quotas(client_id="shop", producer_byte_rate=10_000)` throttles the writes of one client.
+        Name at least one of `user`, `client_id` and `ip`. The method removes any quota of theirs that you leave out.
+
+        The quotas are in effect when the method returns. Each broker applies them on its own, as in Kafka.
 
         Args:
-            user: name of the user; "" for all users without quotas of their own.
-            client_id: id of the clients, alone or together with `user`; "" as for `user`.
-            ip: address of the clients, without `user` and `client_id`; "" as for `user`.
+            user: name of the user. "" sets the default for all users without quotas of their own.
+            client_id: id of the clients, alone or together with `user`. "" sets the default.
+            ip: address of the clients, which you cannot combine with `user` or `client_id`. "" sets the default.
             producer_byte_rate: bytes of Produce requests per second.
             consumer_byte_rate: bytes of Fetch responses per second.
             request_percentage: percent of a thread's time that requests take.

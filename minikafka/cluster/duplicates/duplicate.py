@@ -31,7 +31,7 @@ class Duplicate(Struct, frozen=True, gc=False):
         record: the copy.
         first: the equal record that was written first.
         client_id: the `client.id` of the copy's producer; None if the cluster has no history of that write.
-        reason: what the brokers saw of the write of the last equal record before the copy.
+        reason: what went wrong with the previous write of this record; see `duplicate_records`.
         cause: a sentence for people, with the cure if there is one. Its wording may change in any release.
     """
 

@@ -21,23 +21,28 @@ class DuplicateRecords:
     def duplicate_records(self, topic: str, by: Callable[[Record], Hashable] | None = None) -> list[Duplicate]:
         """Return each record that has the key and the value of an earlier one, in any partition of a topic.
 
+        For example, `assert cluster.duplicate_records("orders") == []` checks that no retry was stored twice.
+
         The method compares the records that `records` returns, so it leaves out aborted and deleted ones. The list is
         ordered by the partition and the offset of the copies.
 
-        The `reason` of a duplicate says what the brokers saw when the last equal record before it was written:
+        A producer usually writes a copy because something went wrong with the previous write of that record. The
+        `reason` of a `Duplicate` therefore describes that previous write:
 
-        - `"unacknowledged"`: they stored it, but their response was an error, was lost, or came after the connection
-          had ended. This does not apply if an idempotent retry was acknowledged.
-        - `"slow-response"`: a fault held or delayed the response, or it took more than a second.
-        - `"sent-again"`: they saw nothing wrong. The application wrote an equal record, on purpose or because it
+        - `"unacknowledged"`: a broker stored the record, but its response was an error, was lost, or came after
+          the connection had closed. This does not apply if the broker then acknowledged an idempotent retry.
+        - `"slow-response"`: the response took more than a second, or a fault held or delayed it.
+        - `"sent-again"`: the write went well. The application wrote an equal record, on purpose or because it
           processed its input twice.
-        - `"unknown"`: they have no history of that write, for example because it is older than this run of the cluster.
+        - `"unknown"`: the cluster does not remember the write, for example because it happened before the start.
 
-        If a fault held a request until its repetition was stored, the reason is about that request.
+        A fault can hold a request for so long that its retry is stored first. The reason then describes the held
+        request.
 
         Args:
             topic: name of the topic.
-            by: a function of a record whose result is compared instead, such as `lambda record: record.key`.
+            by: a function that returns what to compare instead of the key and the value. For example,
+                `by=lambda record: record.key` lists each record with the key of an earlier one.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no running leader.

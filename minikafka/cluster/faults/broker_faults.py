@@ -62,11 +62,14 @@ class BrokerFaults:
         version: str | float | None = None,
         config: Mapping[str, ConfigInput] | None = None,
     ) -> None:
-        """Start a stopped broker with its stored data. Any changes also apply to later restarts.
+        """Start a broker that is down, with its stored data.
 
-        Returns when the broker listens. As in Kafka, that needs a controller, and after a crash the
-        end of the broker's former session. If the broker cannot reach a controller, the call returns
-        at once. To wait until the broker has caught up, use `wait_in_sync`.
+        The method returns when the broker accepts clients, or after at most 20 seconds. As in Kafka, the
+        broker must first register with a controller, and after a crash its former session must expire. If the
+        broker cannot reach a controller, the method returns at once. To wait until the broker has caught up,
+        call `wait_in_sync`.
+
+        A new `port`, `version` or `config` also applies to later restarts.
 
         Args:
             broker: id of the broker.
@@ -76,7 +79,7 @@ class BrokerFaults:
             config: broker configs to change, by Kafka's names.
 
         Raises:
-            ConfigError: a config is invalid, or is an id or a list of listeners.
+            ConfigError: a config is invalid, or would change the broker's id or its listeners.
             OSError: the broker's port is in use.
             RuntimeError: the broker is running or does not exist, or it halts because its disk fails.
             ValueError: the port or the version is invalid.
@@ -108,8 +111,9 @@ class BrokerFaults:
     def replace_disk(self, broker: int) -> None:
         """Replace the disk of a broker that is down with an empty one.
 
-        Its logs are lost. If it was a voter, it returns as an observer of the metadata quorum
-        (KIP-853): remove the old vote with `remove_voter`, and add the new one with `add_voter`.
+        The broker loses its logs. It also loses its vote in the metadata quorum, because Kafka identifies a
+        voter by its id and its disk (KIP-853). To restore the vote, restart the broker, and then call
+        `remove_voter` and `add_voter` for it.
 
         Raises:
             RuntimeError: the broker is running or does not exist.
@@ -192,9 +196,10 @@ class BrokerFaults:
     def freeze_metadata(self, broker: int) -> None:
         """Make a broker serve stale metadata to clients, as a lagging broker does.
 
-        Its responses to Metadata, FindCoordinator, DescribeCluster and DescribeTopicPartitions
-        keep the current brokers, topics and leaders, until `thaw_metadata` or a restart. The
-        broker itself still follows the controller: it replicates, and leads or resigns.
+        The broker goes on naming the brokers, topics and leaders of this moment, until you call
+        `thaw_metadata` or restart it. That affects its responses to Metadata, FindCoordinator, DescribeCluster
+        and DescribeTopicPartitions. In everything else the broker still follows the controller, so it
+        replicates, and gains and loses leaderships.
 
         Raises:
             RuntimeError: the broker is not running or does not exist.
@@ -215,8 +220,8 @@ class BrokerFaults:
     def rotate_certificate(self, broker: int, *, expired: bool = False, trusted: bool = True) -> None:
         """Give a broker a new certificate, which it keeps across restarts.
 
-        Only new client connections see it. Call this without options to restore a valid
-        certificate.
+        Only new client connections see the certificate. For example, `rotate_certificate(1, expired=True)`
+        makes their handshakes fail, and `rotate_certificate(1)` gives the broker a valid certificate again.
 
         Args:
             broker: id of the broker, which may be down.

@@ -104,8 +104,8 @@ class ClusterNetwork:
     def drop_connects(self, broker: int) -> None:
         """Make a broker ignore new client connections, as if its backlog were full.
 
-        Open connections work, and so do those of other brokers. The fault lasts until you call
-        `heal` or the broker stops.
+        Connections that are already open keep working, and other brokers can still connect. The fault lasts
+        until you call `heal` or the broker stops.
 
         Args:
             broker: id of a running broker.

@@ -60,8 +60,11 @@ class RequestFaults:
     def add(self, rule: FaultRule) -> ActiveFault:
         """Apply a rule to future requests.
 
-        Use the returned object in a `with` statement to remove the rule at its end, or call its
-        `remove`. Its attribute `fired` is the number of requests that the rule has changed.
+        For example, `with cluster.faults.add(FaultRule("Produce", error="NOT_ENOUGH_REPLICAS")):` rejects all
+        writes until the block ends. Without a `with` block, call `remove()` on the returned object. Its
+        attribute `fired` counts the requests that the rule has affected.
+
+        Unlike `fail_next`, such a rule does not fail your test if no request matches it.
 
         Raises:
             ValueError: the rule names a broker that does not exist.
@@ -141,11 +144,14 @@ class RequestFaults:
     ) -> ActiveFault:
         """Respond to the next matching request with an error instead of executing it.
 
-        The arguments after `error` select the requests, as in `FaultRule`. With `topic` or
-        `partition`, only these partitions of a request fail.
+        For example, `fail_next("Produce", "NOT_ENOUGH_REPLICAS", topic="orders", times=2)` rejects the next two
+        writes to `orders`. The arguments from `topic` to `group` select the requests, as in `FaultRule`. If
+        you pass `topic` or `partition`, the other partitions of the same request succeed.
 
-        With a pytest fixture and in a simulation, the test fails if the fault never fires, unless you
-        call its `remove` or read its `fired`. A `with` block removes the fault at its end, but does not waive it.
+        With a pytest fixture and in a simulation, your test fails if no request ever triggers the fault. If
+        that is acceptable, call `remove()` on the returned object, or read its `fired`. You can also use that
+        object in a `with` block. The end of the block removes the fault, but the test still fails if no request
+        has triggered it.
 
         Args:
             api: name of the API, for example "Produce"; None matches every API.
@@ -182,8 +188,9 @@ class RequestFaults:
     ) -> ActiveFault:
         """Execute the next matching request, but close the connection instead of responding.
 
-        The arguments after `api` select the requests, as in `FaultRule`. The fault must fire, as that of
-        `fail_next` must.
+        For example, after `lose_response("Produce")` a broker stores the next batch, but its producer does not
+        learn that, and may send it again. The arguments from `topic` to `group` select the requests, as in
+        `FaultRule`. As with `fail_next`, your test fails if no request ever triggers the fault.
 
         Args:
             api: name of the API, for example "Produce"; None matches every API.

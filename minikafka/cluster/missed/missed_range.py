@@ -39,19 +39,31 @@ _CAUSES: Mapping[MissReason, str] = {
 
 @dataclass(frozen=True, slots=True)
 class MissedRange:
-    """Consecutive records that a group has missed. Markers, aborted and compacted records are never part of it.
+    """Consecutive records that a group has missed.
+
+    A range never includes transaction markers, aborted records, or records that compaction has removed.
+    Its `reason` is one of these:
+
+    - `"latest"`: the group had no committed offset, and `auto.offset.reset=latest` made it start at the end.
+    - `"new-partition"`: the partition was new, and the group started at its end.
+    - `"expired"`: the group's offset had expired or was deleted, and the group started again at the end.
+    - `"out-of-range"`: the group's position was no longer in the log, and the group went to the end.
+    - `"retention"`: retention deleted the records before the group had committed them.
+    - `"delete-records"`: a DeleteRecords request deleted them before the group had committed them.
+    - `"truncation"`: the log lost records that the group had read, and these records reuse their offsets.
+    - `"recreated"`: the topic was deleted and created again, and the group kept its former position.
+    - `"beyond-end"`: a consumer had committed an offset beyond the end of the log before they were written.
+    - `"reset"`: the group's offset was reset past them.
+    - `"seek"`: a consumer went to a later offset, or committed one.
 
     Args:
         topic: name of the topic.
         partition: number of the partition.
         start_offset: the offset of the first record.
         end_offset: the offset after the last record.
-        reason: `"latest"`, `"new-partition"`, `"expired"` or `"out-of-range"` if `auto.offset.reset=latest` skipped
-            them; `"retention"` or `"delete-records"` if they were deleted; `"truncation"` if they reuse the offsets of
-            lost records; `"recreated"` if the position was that of a deleted topic; `"beyond-end"` if a consumer had
-            committed their offsets before they were written; `"reset"` or `"seek"`.
-        was_sent: False if the brokers never sent them to the group. If True, the application may have seen them,
-            but no commit confirms that.
+        reason: why the group has missed the records.
+        was_sent: False if the brokers never sent the records to the group. If it is True, the application may
+            have seen them, but no commit confirms that.
     """
 
     topic: str

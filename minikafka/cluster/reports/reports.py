@@ -20,17 +20,20 @@ class Reports:
     def summary(self) -> str:
         """Return the topics, groups, clients and latest events as text, in a few lines.
 
-        Lines that name a likely cause of a failure come first: a call that has blocked the brokers'
-        event loop, a member that holds up its group, lost records, an ISR below `min.insync.replicas`,
-        a failed login or request, expired offsets, or skipped records. Others are a write that was stored twice,
-        records that a group was sent again, a batch that was overtaken, and a key in two partitions. Internal
-        topics are included if they have a problem. Failed waits show this text.
+        A wait that times out shows this text too. It begins with the likely causes of a failure, if there are any:
 
-        Each line about a client says whether it is still connected. Clients with the same
-        `client.id` are told apart by their member id or producer id, and otherwise by the ids of
-        their `connections`. The line of a consumer has the offsets at which it began. For a member that is disconnected or holds up a rebalance, it gives the time
-        until the coordinator removes it. A group's lag includes all topics that
-        `wait_consumed` waits for. The wording is for people, and may change in any release.
+        - a call that has blocked the brokers' event loop;
+        - a failed login or request, or an ISR below `min.insync.replicas`;
+        - a member that holds up its group, or expired offsets;
+        - records that were lost, skipped, stored twice, or sent to a group again;
+        - a batch that a later one has overtaken, or a key that is in two partitions.
+
+        The line of a client says whether it is still connected, and for a consumer at which offsets it began. If a
+        member is disconnected or holds up a rebalance, its line says when the coordinator will remove it. Clients
+        with the same `client.id` appear with their member id, their producer id, or the ids of their `connections`.
+
+        A group's lag includes all topics that `wait_consumed` waits for. Internal topics appear only if they have
+        a problem. The wording is for people, and may change in any release.
         """
         from minikafka.cluster.reports.findings import Findings
 

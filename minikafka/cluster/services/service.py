@@ -88,12 +88,16 @@ class AsyncService:
 
     @property
     def output(self) -> str:
-        """The last megabyte that the service has printed on both streams, over all its starts."""
+        """The last megabyte that the service has printed to stdout and stderr, also before a restart."""
         return self._supervisor.output.text()
 
     @property
     def port(self) -> int:
-        """The number that replaces `{free_port}` in all starts. Without that placeholder, it raises `ValueError`."""
+        """The number that replaces `{free_port}`. It stays the same when the service restarts.
+
+        Raises:
+            ValueError: neither the command nor `env` contains `{free_port}`.
+        """
         template = self._supervisor.template
         if not template.uses("free_port"):
             raise ValueError(
@@ -146,10 +150,11 @@ class AsyncService:
     async def stop(self, timeout: float | None = None) -> int:
         """Send SIGTERM, wait until all processes have exited, and return the exit code.
 
-        The signal goes to the program that is connected to the brokers, and not to a launcher such
-        as a shell script, which can then pass the program's exit code on. If no process is
-        connected, all get the signal. So do those that outlive the program. The exit code of a
-        process that a signal has ended is minus the signal's number.
+        The method first signals only the program that is connected to the brokers. A launcher, such as a shell
+        script, can therefore pass that program's exit code on. Processes that are still running afterwards get
+        the signal too. If no process is connected, all of them get it at once.
+
+        If a signal has ended the command, the exit code is negative, such as -15 for SIGTERM.
 
         Args:
             timeout: seconds to wait; see `wait_until` for the default.
@@ -196,11 +201,17 @@ class AsyncService:
     async def restart(self) -> None:
         """Kill the service, expire the sessions of its group members, and start it again.
 
-        The skipped time also passes for the service's open transactions, but not for other clients or
-        for retention. Other disconnected members of its groups expire as well, because it would wait for them.
-        Static members expire too, so test static membership with `kill` and `start`.
-        While a coordinator fails over, the method first waits for at most half of the default timeout.
-        With `--kafka-bootstrap` nothing is skipped, so the new process may have to wait for the session timeout.
+        A killed consumer keeps its partitions until its session expires. The method skips that time, so that the
+        new process gets the partitions at once:
+
+        - It also expires the other disconnected members of the same groups, because the new process would have
+          to wait for them.
+        - It expires static members too, so test static membership with `kill` and `start` instead.
+        - The skipped time counts towards the timeout of the service's open transactions. It does not affect other
+          clients or retention.
+
+        If a coordinator is failing over, the method first waits for it, for at most half of a wait's default timeout.
+        With `--kafka-bootstrap`, it cannot skip any time, so the new process may have to wait for the session timeout.
 
         Raises:
             OSError: the program cannot be started.
@@ -213,7 +224,9 @@ class AsyncService:
         await self.start()
 
     async def wait(self, timeout: float | None = None) -> int:
-        """Wait until the service exits by itself, and return its exit code, which then does not count as a failure.
+        """Wait until the service exits by itself, and return its exit code.
+
+        An exit code that this method has returned does not fail your test, so check it yourself.
 
         Args:
             timeout: seconds to wait; see `wait_until` for the default.

@@ -93,6 +93,8 @@ class ClusterClock:
     async def advance(self, seconds: float = 0, *, minutes: float = 0, hours: float = 0, days: float = 0) -> None:
         """Move the brokers' clock forward, and wait until they finish the work that became due.
 
+        For example, `cluster.clock.advance(days=8)` lets the default retention delete the existing records.
+
         Group sessions, transactions and requests time out. The brokers run retention and
         compaction, and expire offsets, producers and transactional ids. A member of a group keeps
         its session if its client is connected. The clocks of clients do not change.
@@ -100,13 +102,13 @@ class ClusterClock:
         The timeouts with which brokers watch each other keep running in real time, because a healthy
         broker could not have responded in the skipped time. These are `replica.lag.time.max.ms`,
         `broker.session.timeout.ms`, the timeouts of the metadata quorum, and the intervals of the
-        controller's periodic elections. So no follower leaves the ISR, and no broker is fenced. Set
-        a short timeout and use `wait_until` instead.
+        controller's periodic elections. So the method never makes a follower leave the ISR, or the
+        controller fence a broker. To test that, set a short timeout, and use `wait_until`.
 
         Raises:
             TypeError: a value is not a number.
-            ValueError: a value is negative or not finite, or no time is given. Or the cluster has
-                `data`.
+            ValueError: no time is given, a value is negative or not finite, or the cluster stores its
+                files in a `data` folder.
         """
         total_ms = duration_ms(seconds, minutes, hours, days)
         if self._has_files:

@@ -18,16 +18,21 @@ class Tracer:
         self._brokers = brokers
 
     def trace(self, text: str | bytes, topic: str | None = None) -> str:
-        """Return the history of each record whose key or value contains a text, in the order of time.
+        """Return the history of each record whose key or value contains a text, oldest record first.
 
-        A history says who wrote the record and what the broker responded, how its transaction ended, whether it is a
-        duplicate or was lost, which members of each group it was sent to, and whether the group has committed or
-        missed it. "Sent" includes records that a client has prefetched and never handed to its application.
+        For example, `print(cluster.trace("order-17"))` shows:
 
-        The search distinguishes upper and lower case. It finds a key or a value with a schema by the JSON that
-        `minikafka consume --decode` shows. The result has the first twenty matches, and counts the others. If there are
-        more, it prefers whole words, such as `order-17` to `order-170`. It also names what could not be searched, such as
-        deleted records. Its wording is for people, and may change in any release.
+        - who wrote the record, and what the broker responded;
+        - how its transaction ended, and whether the record is a duplicate or was lost;
+        - which members of each group it was sent to, even if their client has only prefetched it;
+        - whether each group has committed or missed it.
+
+        The search is case-sensitive. If a key or a value has a schema, the method searches the JSON that
+        `minikafka consume --decode` shows.
+
+        The result shows up to twenty records, and counts the others. If it has to choose, it prefers those in which
+        the text is a whole word, so `order-17` comes before `order-170`. It also names what it could not search,
+        such as deleted records. Its wording is for people, and may change in any release.
 
         Args:
             text: a part of a key or a value.

@@ -100,9 +100,11 @@ class CommittedLogs:
     ) -> list[Record]:
         """Return the committed records of a topic, ordered by partition and offset.
 
-        These are the records that a consumer gets from the beginning of the log. They include each
-        write with acks=all and each transaction as soon as its producer has the response, unless a
-        fault or an earlier open transaction holds it back.
+        These are the records that a consumer gets from the beginning of the log. You need not wait for
+        a write with `acks=all` or for a transaction: the method shows it as soon as its producer has the response.
+
+        Like a `read_committed` consumer, the method stops at the first open transaction of a partition. It also
+        stops at a transaction that a fault keeps from completing.
 
         Args:
             topic: name of the topic.

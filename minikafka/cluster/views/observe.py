@@ -241,7 +241,7 @@ class ClusterView:
     def controller(self) -> int | MaybeNone:
         """Return the id of the controller, or None if there is none.
 
-        If a former controller has not noticed an election yet, the newest epoch wins.
+        A controller that is cut off may not know yet that it has been replaced. The method then returns its successor.
         """
         quorums = {broker: node.broker.quorum for broker, node in sorted(self.nodes.items())}
         active = [broker for broker, quorum in quorums.items() if quorum.controller is not None]

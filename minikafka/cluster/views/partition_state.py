@@ -39,10 +39,10 @@ class ReplicaState:
 
     Args:
         log_end_offset: offset of the next record.
-        high_watermark: the leader's includes all that former leaders have committed. A follower's
-            is one fetch behind.
-        last_stable_offset: the leader's includes each transaction that `records` shows, even if its
-            marker is still on the way.
+        high_watermark: the offset after the last committed record. For the leader, it includes all records
+            that former leaders have committed. A follower's high watermark is one fetch behind.
+        last_stable_offset: the offset at which a `read_committed` consumer stops. For the leader, it
+            includes each transaction that `records` shows, even if that transaction's marker has not arrived yet.
     """
 
     log_start_offset: int

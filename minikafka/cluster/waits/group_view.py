@@ -79,8 +79,8 @@ class Group:
         protocol_type: `consumer` if the members subscribe to topics; empty if clients only
             commit offsets.
         coordinator: id of the broker that coordinates the group, or None.
-        offsets: the offsets by partition, for partitions with a committed offset and those that belong to
-            the same topics.
+        offsets: a `GroupOffset` for each partition that has a committed offset or is assigned to a member. If the
+            group subscribes to topics, the other partitions of the same topics are included too.
     """
 
     name: str

@@ -21,25 +21,36 @@ class MissedRecords:
         self._waits = waits
 
     def missed_records(self, group: str) -> list[MissedRange]:
-        """Return the ranges of records that a group has passed over or can no longer read, since the cluster started.
+        """Return the ranges of records that a group has missed since the cluster started.
 
-        A record is consumed once the brokers have sent it to the group, and a commit has passed it. So a prefetched
-        record that is deleted before its commit is missed. Records that the group has yet to read are not, and a
-        seek back or a reset to an earlier offset heals a gap. The list is ordered by topic, partition and offset.
+        A group has missed a record in two cases:
 
-        Records that were compacted, deleted with their topic, or deleted before the group first read
-        the topic are not listed, and `lost_records` has those that the log has lost.
+        - The group has skipped the record. Its position or its committed offset is beyond the record,
+          although the brokers never sent it that record. For example, a new group with
+          `auto.offset.reset=latest` skips all existing records.
+        - The record was deleted before the group committed it, for example by retention. This also applies
+          if the brokers had sent the record, because the client may only have prefetched it.
+
+        A record that the group has yet to read is not missed. So if the group seeks back, or you reset it to
+        an earlier offset, the skipped records leave the list.
+
+        The method does not list records that compaction has removed, that were deleted with their topic, or
+        that were deleted before the group first read the topic. For records that the brokers have lost, call
+        `lost_records`.
+
+        Each `MissedRange` has its offsets and a `reason`. The list is ordered by topic, partition and offset.
 
         Args:
             group: the group id.
 
         Raises:
-            KafkaError: GROUP_ID_NOT_FOUND; COORDINATOR_NOT_AVAILABLE or LEADER_NOT_AVAILABLE while the group or one
-                of its partitions has no running broker. `wait_until` retries after the last two.
-            RuntimeError: another consumer with the group's `client.id` leaves the answer open; the group has left more
-                than 1,000 gaps in one partition; or 1,000 other groups have been used since this one, so that the
-                cluster has dropped its history.
-            ValueError: it is a share group, which commits no offsets.
+            KafkaError: GROUP_ID_NOT_FOUND if there is no such group. COORDINATOR_NOT_AVAILABLE,
+                LEADER_NOT_AVAILABLE or BROKER_NOT_AVAILABLE while the group's coordinator or the leader of one of
+                its partitions is down. `wait_until` retries after these three.
+            RuntimeError: the cluster cannot know the answer. It cannot tell the group's consumer from another one
+                with the same `client.id`, the group has more than 1,000 gaps in one partition, or 1,000 other
+                groups have been used since this one.
+            ValueError: the group is a share group, which commits no offsets.
         """
         misses = find_misses_of_existing_group(self._brokers, self._waits, group)
         if misses.offline:

@@ -62,11 +62,13 @@ class Waits:
     def group(self, name: str) -> Group:
         """Return a group: its state, members, assignment, committed offsets and lag.
 
-        The state of a group that does not exist is `Dead`.
+        For example, `group("billing").committed["orders", 0]` is the committed offset in partition 0 of
+        `orders`. If the group does not exist, the method returns one with the state `Dead`.
 
         Raises:
             KafkaError: COORDINATOR_NOT_AVAILABLE if the group's coordinator is down, and no other
-                broker has been elected yet.
+                broker has been elected yet; BROKER_NOT_AVAILABLE if no running broker has loaded the
+                cluster's metadata, as after a total outage.
         """
         return self.observed.group(name)
 
@@ -74,27 +76,32 @@ class Waits:
         """Return all groups, sorted by name.
 
         Args:
-            coordinator: id of a broker, for only the groups that it coordinates.
+            coordinator: return only the groups that the broker with this id coordinates.
             members: False leaves the members out, which is quicker.
 
         Raises:
             KafkaError: COORDINATOR_NOT_AVAILABLE if a coordinator is down, and no other broker has
-                been elected yet; BROKER_NOT_AVAILABLE if `coordinator` is not running.
+                been elected yet; BROKER_NOT_AVAILABLE if `coordinator` is not running, or if no running
+                broker has loaded the cluster's metadata.
         """
         return self.observed.groups(coordinator, members=members)
 
     async def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true.
 
-        The predicate is called every few milliseconds, or less often if it is expensive, so that
-        it does not slow the brokers down. If it raises a `KafkaError` that a client would retry,
-        such as a missing leader or an unknown topic, the wait continues.
+        For example, `wait_until(lambda: 2 not in cluster.isr("orders", 0))` waits until broker 2 has left
+        the ISR.
+
+        The wait calls the predicate every few milliseconds. It calls an expensive predicate less often, so
+        that it does not slow the brokers down. If the predicate raises a `KafkaError` that a client would
+        retry, such as a missing leader or an unknown topic, the wait continues.
 
         Args:
-            predicate: in `Cluster` it runs in the caller's thread and may block. Otherwise it must not block,
-                but may be async. The timeout cancels a call that has run for at least half a second.
+            predicate: a function without arguments. `Cluster` calls it in your thread, so it may block.
+                `AsyncCluster` calls it in the brokers' event loop, so it must not block, but it may be async.
+                At the timeout, the wait cancels an async call, once that call has run for half a second.
             timeout: seconds to wait. The default is 10, or five times `broker.session.timeout.ms`
-                if that is longer: 45 with defaults="kafka".
+                if that is longer. With `defaults="kafka"`, it is therefore 45.
 
         Raises:
             TimeoutError: `predicate()` was still false; the message shows topics and groups.
@@ -114,18 +121,25 @@ class Waits:
     async def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
         """Wait until a group has this many members, and they are reading.
 
-        Once the wait has returned, the next record reaches the service, even with
-        `auto.offset.reset=latest`. It returns as soon as the assignment is stable, and each member has
-        a fetch for each of its partitions that is waiting or has arrived since the call. A member that
-        is working through fetched records need not fetch again. The group may be a consumer group of either
-        protocol, a share group, or a streams group, which need not fetch at all.
+        Call `wait_for_group("billing")` between starting a service and writing its input. A record that
+        you write afterwards reaches the service, even with `auto.offset.reset=latest`.
 
-        A member that has closed its connections does not count, although it stays in the group until
-        its session expires. The `restart` of a `service` skips that time. If you have killed a consumer
-        in another way, wait for its process to exit, and skip its session with `clock.advance`.
+        The wait returns when the group's assignment is stable, and each member is reading all its
+        partitions. A member is reading a partition in any of these cases:
 
-        A member that is paused, frozen, cut off or not polled does not fetch, so the wait fails. If that is
-        intended, wait until `group(name).is_stable` instead.
+        - Its fetch for that partition is waiting at the broker.
+        - It has fetched that partition since the wait began.
+        - It is still working through records that it has fetched.
+
+        The method works for consumer groups of either protocol, share groups and streams groups. The
+        members of a streams group need not fetch at all.
+
+        A consumer that is paused, frozen, cut off or not polled does not fetch, so the wait times out. If
+        that is intended, call `wait_until(lambda: cluster.group(name).is_stable)` instead.
+
+        A killed consumer does not count as a member, but it keeps its partitions until its session expires.
+        `service.restart()` skips that time. If you have killed a consumer in another way, wait for its
+        process to exit, and then skip its session with `clock.advance`.
 
         docs/reference/limits.md lists what the brokers cannot see.
 
@@ -143,11 +157,12 @@ class Waits:
     async def wait_for_reader(self, topic: str, timeout: float | None = None) -> None:
         """Wait until each partition of a topic has a client that is reading it.
 
-        Once the wait has returned, the next record reaches that client, even if it starts at the end
-        of the log. It returns as soon as each partition has a fetch at a valid offset that is waiting or
-        has arrived since the call, or a consumer that is working through fetched records. Use it for a consumer
-        without a group. Any consumer counts, including one of your test, so use `wait_for_group` to wait for
-        a particular group and all its members.
+        Use this method for a consumer without a group. A record that you write afterwards reaches that
+        consumer, even if it starts at the end of the log.
+
+        "Reading" means the same as for `wait_for_group`, and a fetch counts only if its offset is valid.
+        Any consumer satisfies the wait, including one that your test has created. To wait for a particular
+        group and all its members, use `wait_for_group`.
 
         Args:
             topic: name of the topic. It need not exist yet.
@@ -168,35 +183,45 @@ class Waits:
     ) -> None:
         """Wait until a group has committed every acknowledged record that it is going to read.
 
-        The committed offsets must cover the records in the partitions that the group reads. Records in or
-        behind an open transaction do not count.
+        Call `wait_consumed("billing")` after you have written a service's input, and before you check its
+        results. The method does not wait for the records of an open transaction, or for those after it.
 
-        The wait fails if the group has missed records; see `missed_records`. It excuses a reset, a seek and
-        DeleteRecords. It also excuses the records before the group's first start with `auto.offset.reset=latest`,
-        once the group has consumed any record. If a shared client id leaves it open which connection is the group's,
-        the wait returns as soon as it is over for any of them.
+        The wait covers the topics in which the group has a committed offset, and those that its members
+        subscribe to. The topics of a member that has left or died still count. They stop counting when a
+        new member subscribes to at least one of them, because the wait takes that member for its successor.
 
-        A group reads the topics in which it has an offset, and those that its members subscribe to. The
-        topics of a member that has left or died still count, unless a later member subscribes to at least
-        one of them and so replaces it. With `assign()`, it reads the partitions whose offsets its
-        consumers have asked for, but a consumer adds a new topic only once it has committed. Until then,
-        the wait fails if that consumer is connected and has records left; pass `topics` to leave them out. A consumer
-        that chooses its own offsets is known from its first commit on, by what its client id fetches in
-        the topics of the group's offsets.
+        If the group has missed records, the wait times out, and its message gives the cause. See
+        `missed_records` for what that means. The wait accepts missed records in these cases:
 
-        A group that only uses `assign()` does not exist until its first commit.
+        - An offset reset, a seek or a DeleteRecords request has caused them, because those are deliberate.
+        - They were written before the group first started with `auto.offset.reset=latest`, and the group
+          has since read and committed some other record.
+        - You pass `allow_missed=True`.
+
+        For consumers that use `assign()`, these rules apply:
+
+        - Their group does not exist until its first commit.
+        - The wait covers the partitions whose committed offsets they have requested. If a consumer chooses
+          its own offsets instead, the wait covers what its client id fetches from the topics in which the
+          group has committed.
+        - A consumer that has never committed may be your test's own reader. If it is connected, and has
+          records left in a topic in which the group has no offset, the wait times out. Pass `topics` to
+          leave that topic out.
+
+        If several groups share a `client.id`, and the cluster cannot tell their connections apart, the wait
+        can return early. Give each group its own `client.id` to prevent that.
 
         Args:
             name: the group id.
             timeout: seconds to wait; see `wait_until` for the default.
-            topics: only these topics count, whether or not the group has an offset in them yet. Use it
+            topics: wait only for these topics, whether or not the group has an offset in them yet. Use it
                 if the service reads a topic without committing, such as the changelog of a table.
             allow_missed: return even if the group has missed records. Use it in a test that expects a gap.
 
         Raises:
             TimeoutError: the message names the partitions that are left, or the missed records and their cause.
             RuntimeError: the cluster has dropped the group's history, because 1,000 other groups have been used since.
-            ValueError: it is a share group, which commits no offsets; or `topics` is empty.
+            ValueError: `topics` is empty, or the group is a share group, which commits no offsets.
         """
         from minikafka.cluster.waits.consumption import Consumption
 
@@ -211,16 +236,18 @@ class Waits:
     ) -> list[Record]:
         """Wait until a topic has at least `count` committed records, and return its records.
 
+        For example, `[invoice] = cluster.wait_for_records("invoices", 1)` waits for a service's first result.
+
         The records are ordered by partition, and then by offset. More can arrive after the wait, so the
-        result does not show that a service writes nothing else.
+        result does not prove that a service writes nothing else.
 
         Args:
             topic: name of the topic. It need not exist yet.
             count: the minimum number of records in the whole topic, including existing ones.
             timeout: seconds to wait; see `wait_until` for the default.
             where: count and return only the records for which this function returns true, for
-                example `lambda record: record.key == b"7"`. It must not block; in `Cluster` it runs
-                in the caller's thread and may block.
+                example `lambda record: record.key == b"7"`. With `AsyncCluster`, the function must
+                not block.
 
         Raises:
             TimeoutError: there are fewer records; the message says how many, and shows the last ones.
@@ -251,11 +278,12 @@ class Waits:
         cut link separates it from the controller or from most voters. The wait does not look at the
         ISR, so a write can still fail because of `min.insync.replicas`; see `wait_in_sync`.
 
-        If you name a partition, the method returns the id of its leader, and otherwise None.
+        `wait_for_leader("orders", 0)` returns the id of that partition's leader. `wait_for_leader("orders")`
+        waits for all partitions of the topic, and returns None.
 
         Args:
             topic: name of the topic. It need not exist yet.
-            partition: the default is each partition of the topic.
+            partition: wait only for this partition.
             timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
