@@ -52,8 +52,9 @@ MEMBERS = _table({
     "Duplicate": "record first client_id reason cause",
     "PartitionState": "topic partition leader leader_epoch partition_epoch replicas isr elr replica_states",
     "ReplicaState": "log_start_offset log_end_offset high_watermark last_stable_offset",
-    "Overview": "cluster_id controller metadata_offset brokers topics timestamp_ms controllers quorum_problem",
-    "BrokerState": "id condition fenced host port rack",
+    "Overview": """
+        cluster_id controller metadata_offset brokers topics timestamp_ms controllers quorum_problem topics_problem""",
+    "BrokerState": "id condition fenced host port rack halt_reason",
     "TopicState": "name topic_id internal config partitions log_bytes",
     "Group": "name state members kind protocol_type coordinator offsets assignment committed lag is_stable",
     "GroupMember": "member_id instance_id client_id client_host partitions",

@@ -267,7 +267,7 @@ def cluster_reference() -> str:
         described("FaultRule"),
         "`cluster.faults`, a `RequestFaults`, has these methods.\n",
         *_members("faults", "RequestFaults"),
-        "`faults.add`, `fail_next` and `lose_response` return an `ActiveFault`. As a context manager, it removes its rule on exit, but does not waive it.\n",
+        "`faults.add`, `fail_next` and `lose_response` return an `ActiveFault`. If you use it in a `with` block, the end of the block removes its rule.\n",
         _details("ActiveFault"),
         *_members("fault", "ActiveFault"),
         "## Recorded requests\n",
