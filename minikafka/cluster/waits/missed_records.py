@@ -47,9 +47,9 @@ class MissedRecords:
             KafkaError: GROUP_ID_NOT_FOUND if there is no such group. COORDINATOR_NOT_AVAILABLE,
                 LEADER_NOT_AVAILABLE or BROKER_NOT_AVAILABLE while the group's coordinator or the leader of one of
                 its partitions is down. `wait_until` retries after these three.
-            RuntimeError: the cluster cannot know the answer. It cannot tell the group's consumer from another one
-                with the same `client.id`, the group has more than 1,000 gaps in one partition, or 1,000 other
-                groups have been used since this one.
+            RuntimeError: the cluster cannot know the answer, and the message says why. For example, it cannot tell the
+                group's consumer from another one with the same `client.id`, the group has more than 1,000 gaps in
+                one partition, or 1,000 other groups have been used since this one.
             ValueError: the group is a share group, which commits no offsets.
         """
         misses = find_misses_of_existing_group(self._brokers, self._waits, group)
