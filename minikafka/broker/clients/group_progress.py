@@ -26,6 +26,7 @@ class GroupProgress:
 
     Attributes:
         committed, has_dropped_offset, former_positions, rewind: as in `Past`.
+        doubtful_commit: an offset that may be a position in the deleted topic, and so has confirmed nothing.
         committer: the client of the last commit that was not steady.
         has_committed_end: True once a commit has passed all that its consumer had been sent.
         is_committed_in_transaction: True if a transaction has made the last commit.
@@ -44,6 +45,7 @@ class GroupProgress:
     committed: Offset | None = None
     has_dropped_offset: bool = False
     rewind: Rewind | None = None
+    doubtful_commit: Offset = 0
     committer: Committer = field(default_factory=Committer)
     has_committed_end: bool = False
     is_committed_in_transaction: bool = False
@@ -165,11 +167,15 @@ class GroupProgress:
         """Confirm what a consumer's commit passes."""
         if producer_id is not None:
             self.before_transactions.setdefault(producer_id, self.committed)
+        is_former = offset in (self.former_positions or ())
+        # A consumer that has outlived its topic may commit its old position after it has prefetched in the new one.
+        may_be_late = is_former and self.asked is None and self.committed in (None, offset)
         self.committed, self.has_dropped_offset = offset, False
+        if may_be_late and any(each.explains(offset) and offset < each.highest for each in self.trails):
+            self.doubtful_commit = offset
+            return
         for trail in self.trails:
-            if trail.explains(offset) or offset not in (
-                self.former_positions or ()
-            ):  # that would be of the deleted topic
+            if trail.explains(offset) or not is_former:
                 trail.confirm(offset, producer_id)
         self.has_committed_end |= any(each.reading and 0 < each.reading.records_end <= offset for each in self.trails)
         only = self.trails[0]

@@ -37,6 +37,7 @@ class GroupMisses:
         offline: the partitions without a running leader, of which only deleted records are listed.
         client_ids: those of the connections that leave the answer open.
         forgotten: the uncertain ranges that had too many gaps to keep.
+        doubtful: the uncertain ranges that only a commit has passed which may belong to a deleted topic.
         is_dropped: True if the cluster has dropped the group's history, so that the lists are incomplete.
         is_exact: False if the ranges may include markers, because the logs were not read to their end.
     """
@@ -48,6 +49,7 @@ class GroupMisses:
     offline: list[TopicPartition] = field(default_factory=list)
     client_ids: list[str] = field(default_factory=list)
     forgotten: list[MissedRange] = field(default_factory=list)
+    doubtful: list[MissedRange] = field(default_factory=list)
     is_dropped: bool = False
     is_exact: bool = True
 
@@ -63,6 +65,11 @@ class GroupMisses:
             return (
                 f"group {self.name!r} has left more than {RANGES_MAX:,} gaps in one partition, so the cluster has "
                 f"forgotten those in {where}. Ask earlier, or use fewer records"
+            )
+        if first in self.doubtful:
+            return (
+                f"cannot tell whether group {self.name!r} got {where}: its consumer has outlived a deleted topic of "
+                "that name, and its commit may be its position there. Restart the consumer when you re-create a topic"
             )
         ids = format_list(map(repr, self.client_ids[:_CLIENT_IDS_MAX]), "or")
         return (
@@ -120,7 +127,10 @@ class MissFinder:
             certain, uncertain = _split_by_agreement(answers)
             if progress.is_crowded and log is not None:
                 certain, uncertain = [], [Gap(0, log.stable_end, 0, "seek", False, True, True, False)]
-            misses.certain += self._ranges(partition, certain)
+            misses.certain += self._ranges(partition, (gap for gap in certain if not gap.is_doubtful))
+            doubtful = self._ranges(partition, (gap for gap in certain if gap.is_doubtful))
+            misses.doubtful += doubtful
+            misses.uncertain += doubtful
             if forgotten := next(filter(None, (each.forgotten for each in trails)), None):
                 lowest = min(
                     answers[0], default=None
@@ -162,7 +172,7 @@ class MissFinder:
         )
 
     def _is_excused(self, gap: Gap) -> bool:
-        return gap.reason in DELIBERATE_REASONS or (gap.is_first_start and self._has_consumed)
+        return gap.is_doubtful or gap.reason in DELIBERATE_REASONS or (gap.is_first_start and self._has_consumed)
 
     @cached_property
     def _has_consumed(self) -> bool:
@@ -177,7 +187,7 @@ class MissFinder:
         committed = self._offsets.get(partition)
         # An offset that the ledger has not seen is older than the ledger.
         known_from = (committed or 0) if progress.committed is None else trail.known_from
-        return PartitionGaps(trail, log, committed, known_from, first_lost).gaps()
+        return PartitionGaps(trail, log, committed, known_from, progress.doubtful_commit, first_lost).gaps()
 
     def _first_lost_offset(self, partition: TopicPartition) -> float:
         losses = self._brokers.losses.report(partition.topic).losses

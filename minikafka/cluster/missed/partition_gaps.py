@@ -20,6 +20,7 @@ class Gap(NamedTuple):
 
     Args:
         is_sent_again: True if a running consumer has gone back for them, and has not committed since.
+        is_doubtful: True if they count as consumed unless the commit was a position in a deleted topic.
     """
 
     start: Offset
@@ -30,6 +31,7 @@ class Gap(NamedTuple):
     was_sent: bool
     is_deleted: bool
     is_sent_again: bool
+    is_doubtful: bool = False
 
 
 class PartitionGaps:
@@ -39,6 +41,7 @@ class PartitionGaps:
         log: None if the partition has no running leader.
         committed: the offset that the coordinator has now.
         known_from: nothing is known below this offset.
+        doubtful_commit: as in `GroupProgress`.
         first_lost_offset: returns the lowest offset at which the partition has lost a record, or infinity.
     """
 
@@ -48,12 +51,14 @@ class PartitionGaps:
         log: CommittedLog | None,
         committed: Offset | None,
         known_from: Offset,
+        doubtful_commit: Offset,
         first_lost_offset: Callable[[], float],
     ) -> None:
         self._trail = trail
         self._log = log
         self._committed = committed
         self._known_from = known_from
+        self._doubtful_commit = doubtful_commit
         self._first_lost_offset = first_lost_offset
 
     def gaps(self) -> Iterator[Gap]:
@@ -87,7 +92,10 @@ class PartitionGaps:
         is_sent_again: bool = False,
     ) -> Iterator[Gap]:
         unsent = records - self._trail.sent
-        for was_sent, part in ((False, unsent), (True, records - unsent)):
+        doubtful = (records - unsent).between(0, self._doubtful_commit)
+        for piece in doubtful:
+            yield Gap(*piece, "recreated", False, True, is_deleted, is_sent_again, is_doubtful=True)
+        for was_sent, part in ((False, unsent), (True, records - unsent - doubtful)):
             for start, end, epoch in part:
                 found = self._reasons(start, end, epoch) if reason is None else [(range(start, end), reason, False)]
                 for offsets, own, is_first in found:

@@ -168,6 +168,10 @@ class GroupTruth:
         self._closed.clear()
         self._has_rebalanced = False
 
+    def has_outlived(self, partition, offset):
+        """Return True if the group had reached this offset in a deleted topic, so that its commit has two meanings."""
+        return any(each[:2] == ("recreated", partition) and offset <= each[2] for each in self._reuses)
+
     def _confirmed_end(self, partition):
         """A consumer can commit its position in a deleted topic once more. That confirms no record of the new one."""
         committed = self.committed.get(partition, 0)

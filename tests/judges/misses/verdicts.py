@@ -47,8 +47,9 @@ class Verdict:
             for offset in range(each.start_offset, each.end_offset)
         ]
         problems += [f"the judge cannot explain the miss of {each}" for each in group.missed if not group.causes[each]]
-        if uncertain and not schedule.plan.has_default_ids:
-            problems.append(f"uncertain with own client ids: {_describe(uncertain[0])}")
+        needless = [each for each in uncertain if not group.has_outlived(each.partition, each.end_offset)]
+        if needless and not schedule.plan.has_default_ids:
+            problems.append(f"uncertain with own client ids: {_describe(needless[0])}")
         for problem in filter(None, problems):
             if (text := f"{group.plan.name}: {problem}") not in self._problems:
                 self._problems.append(text)
@@ -83,7 +84,7 @@ class Verdict:
                 raise
             return [], []
         except RuntimeError as error:
-            if "client.id" not in str(error):
+            if "client.id" not in str(error) and "deleted topic" not in str(error):
                 raise
         self.answers[f"answers with {ids} ids, {readers}: uncertain"] += 1
         misses = find_misses(brokers_of(cluster), name)

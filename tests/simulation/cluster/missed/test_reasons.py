@@ -158,6 +158,37 @@ async def test_position_from_a_deleted_topic(s):
     assert missed(s) == [(0, 2, "recreated", False)]
 
 
+async def commit_two_of_five_in_a_new_topic(s, service):
+    """The service has committed 2 in the deleted topic too, and has prefetched all of the new one."""
+    await s.cluster.produce("orders", ["old"] * 2)
+    service.assign([FIRST])
+    await consume(service, 2)
+    await s.cluster.delete_topic("orders")
+    await s.cluster.create_topic("orders")
+    await service.getmany(timeout_ms=5_000)
+    await s.cluster.produce("orders", ["new"] * 5)
+    await consume(service, 2)
+
+
+@simulated
+async def test_commit_that_may_belong_to_a_deleted_topic_is_uncertain_and_fails_no_wait(s):
+    async with consumer(s, auto_offset_reset="earliest") as service:
+        await commit_two_of_five_in_a_new_topic(s, service)
+    async with consumer(s, "orders") as successor:
+        await consume(successor, 3)
+    await s.cluster.wait_consumed("billing", 0)
+    with pytest.raises(RuntimeError, match=r"got orders-0 \(offsets 0 (to|and) 1\).*deleted topic"):
+        missed(s)
+
+
+@simulated
+async def test_later_commit_of_the_same_consumer_ends_that_doubt(s):
+    async with consumer(s, auto_offset_reset="earliest") as service:
+        await commit_two_of_five_in_a_new_topic(s, service)
+        await consume(service)
+    assert missed(s) == []
+
+
 @simulated
 async def test_aborted_commit_confirms_nothing_and_markers_are_no_records(s):
     async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, transactional_id="t") as producer:
