@@ -23,7 +23,6 @@ import pytest_asyncio
 from hypothesis.internal.conjecture import providers
 
 from minikafka import Cluster
-from minikafka.broker.own_tasks import hidden_tasks
 from minikafka.cluster.lingering import close_lingering_clusters, lingering_clusters
 from minikafka.cluster.polling import Condition
 from minikafka.cluster.waits.waits import Waits
@@ -32,6 +31,7 @@ from minikafka.core.wire import shapes
 if "tests.support" not in sys.modules:  # it is, in the projects that tests of this file run
     pytest.register_assert_rewrite("tests.support")
 
+from tests.support.hidden_tasks import hidden_tasks
 from tests.support.patience import PATIENCE_S
 from tests.support.process import HAS_PROC, open_sockets
 

@@ -79,8 +79,3 @@ def create_own_task[T](
         _HIDDEN[loop] = _HiddenTasks(loop)
     _HIDDEN[loop].add(task)
     return task
-
-
-def hidden_tasks(loop: asyncio.AbstractEventLoop) -> list[asyncio.Task[Any]]:
-    """Return the unfinished tasks of a loop that `asyncio.all_tasks` omits."""
-    return [task for task in _HIDDEN[loop].tasks if not task.done()] if loop in _HIDDEN else []

@@ -16,7 +16,7 @@ import pytest
 from tests.house.tree import ROOT, modules, parsed, plant
 
 CHECKED = ("minikafka/core", "minikafka/broker")
-CHECKING = ("minikafka/sim/rules", "minikafka/sim/model")
+CHECKING = ("minikafka/sim/rules", "minikafka/sim/model", "tests/trials/rules")
 
 READS_STATE = """
     all_batches all_offsets batches batches_from classic_group classic_groups committed_batches committed_offsets_of

@@ -12,6 +12,7 @@ from minikafka.sim.rules import convergence
 from minikafka.sim.rules.invariants import REGISTERED
 from minikafka.sim.rules.wire_order import ResponseOrderChecker
 from minikafka.sim.simulation import Simulation
+from tests.trials.rules import final_checks
 
 __all__ = ["BY_BUG", "BY_TEST", "rule_off", "rules_shown"]
 
@@ -74,14 +75,14 @@ def rule_off(rule: str) -> Iterator[None]:
 
 def _patches(rule: str) -> list[tuple[Any, str, Any]]:
     if rule == "L9":
-        return [(convergence, "STEPS_PER_S_MAX", 1_000_000)]
+        return [(final_checks, "STEPS_PER_S_MAX", 1_000_000)]
     if rule == "R20":
-        return [(convergence, "_check_committed_records_exist", lambda expected: None)]
+        return [(final_checks, "_check_committed_records_exist", lambda expected: None)]
     if rule == "R21":
         return [
-            (convergence, "_log_bytes_from", lambda log, start: b""),
-            (convergence, "_leader_epochs_from", lambda log, start: []),
-            (convergence, "_producer_states_from", lambda log, start: {}),
+            (final_checks, "_log_bytes_from", lambda log, start: b""),
+            (final_checks, "_leader_epochs_from", lambda log, start: []),
+            (final_checks, "_producer_states_from", lambda log, start: {}),
         ]
     if rule == "D3":
         return [(Simulation, "violated", _passing_over(Simulation.violated, rule))]

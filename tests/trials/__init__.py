@@ -15,8 +15,8 @@ bugs, each of which replaces a decision of the broker and names the checks that 
 it. A bug is patched in for the duration of one run, so the broker has no switch for it.
 `python tools/score_mutations.py --list` prints the bugs, and how many seeds it takes to find them.
 
-This package does not test applications, which is the job of `minikafka/check/`. The invariants
-are not here either: they are in `minikafka/sim/rules/`, because users' simulations check them.
+This package does not test applications, which is the job of `minikafka/check/`. Most invariants
+are in `minikafka/sim/rules/`, because users' simulations check them too. `rules/` has the others.
 
 Start with `Trial.run` in `trial.py`, and then read `profiles.py`. `mutations/mutation.py`
 defines a planted bug, and `mutations/leader.py` has short examples.

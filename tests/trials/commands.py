@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 import sys
+import tempfile
 import time
 from contextlib import closing
+from pathlib import Path
 
 from minikafka.cli.arguments.parsing import check_output_path
-from minikafka.cli.experiments.engines import CLIENTS, run_seeds_on_engine, translate_simulation_errors
+from minikafka.cli.experiments.engines import CLIENTS, translate_simulation_errors
 from minikafka.cli.terminal.failures import CommandFailed, suppress_closed_pipe, translate_errors
 from minikafka.cli.terminal.output import (
     iterate_with_progress_bar,
@@ -22,7 +24,7 @@ from minikafka.cli.terminal.output import (
 from minikafka.cli.terminal.text import Harm, Health
 from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
 from minikafka.sim.runner.job import Job, Report
-from minikafka.sim.runner.replay import Replay, hash_seed_warning, replay_failed_seed, run_in_process
+from minikafka.sim.runner.replay import Replay, format_last_events, hash_seed_warning, replay_failed_seed
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.system import join_shell_command
 from tests.trials.written_trial import shrink_trial
@@ -67,7 +69,7 @@ def simulate_seed(
             if why := hash_seed_warning():
                 print_to_stderr(f"note: {why}")
             # The only run keeps its trace, for the story of a violation.
-            report, again = run_in_process(job, seed, timeline_lines)
+            report, again = _run_in_process(job, seed, timeline_lines)
         else:
             (report,) = run_seeds(job, [seed], jobs=1)
         if not report.ok and not as_json:
@@ -109,7 +111,12 @@ def simulate_seed_range(
     def progress_title() -> str:
         return f"seeds, {violated} violated" if violated else "seeds"
 
-    reports = run_seeds_on_engine(scheduler, job, range(first, end), jobs=jobs)
+    if scheduler is None:
+        reports = run_seeds(job, range(first, end), jobs=jobs)
+    else:
+        from minikafka.sim.runner.dask_seeds import run_seeds_on_dask  # importing Dask is slow
+
+        reports = run_seeds_on_dask(job, range(first, end), scheduler)
     with (
         translate_simulation_errors(SWEEP),
         suppress_interrupt(),
@@ -187,3 +194,12 @@ def _write_timeline_page(job: Job, seed: int, file: str) -> None:
     except OSError as error:
         message = f"cannot write {file}: {error.strerror}"
         raise CommandFailed(ONE, message) from error
+
+
+def _run_in_process(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report, Replay]:
+    """Run a seed once, in this process, and keep its trace as a replay does."""
+    with tempfile.TemporaryDirectory() as folder:
+        trace_file = Path(folder, "only")
+        report = job.run(seed, str(trace_file))
+        events = format_last_events(report, trace_file, timeline_lines)
+    return report, Replay(report, identical=None, timeline=events)

@@ -30,7 +30,6 @@ from minikafka.sim.checks import find_forbidden_loss, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.model.log_chains import BatchHashChain, Entry
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.convergence import check_disks_repaired, check_idle_callback_rate, check_replicas_equal
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.runner.job import Report
@@ -54,6 +53,7 @@ from tests.trials.profiles import (
     draw_fault_kinds,
     draw_trial_setup,
 )
+from tests.trials.rules.final_checks import check_disks_repaired, check_idle_callback_rate, check_replicas_equal
 from tests.trials.workloads.client_workload import ClientWorkload
 from tests.trials.workloads.group_workload import GroupWorkload
 from tests.trials.workloads.transaction_workload import TransactionWorkload

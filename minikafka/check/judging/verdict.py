@@ -118,14 +118,18 @@ class Verdict:
         return f"{total} in {self.seconds:.0f} s: {outcome or 'nothing lost, nothing repeated'}"
 
     @property
-    def coverage(self) -> str:
-        """A line with the faults that took place, and a list of those that did not."""
-        return self._describe_coverage(is_brief=False)
-
-    @property
     def brief_coverage(self) -> str:
-        """Like `coverage`, but a long list of faults that took place is only counted."""
-        return self._describe_coverage(is_brief=True)
+        """The faults that took place, or their number if they are many, and a list of those that did not."""
+        kill = f"{FAULTS['kill']} "  # the moment of the kill follows
+        moments = [name.removeprefix(kill) for name in self.covered if name.startswith(kill)]
+        faults = [name for name in self.covered if not name.startswith(kill)]
+        if moments:
+            faults.insert(0, kill + format_list(moments))
+        if len(faults) > LISTED_FAULTS_MAX:
+            faults = [f"{len(self.covered)} faults, which --json and --report list"]
+        text = f"Covered: {'; '.join(faults) or 'no fault'}"
+        missing = [f"- {name}: {why}" for name, why in self.not_covered.items()]
+        return "\n".join([text, "Not covered:", *missing]) if missing else text
 
     @property
     def conclusion(self) -> str:
@@ -156,18 +160,6 @@ class Verdict:
         """What a pass does not show; nothing for any other verdict."""
         passed = not self.findings and not self.interrupted
         return ["A mistake that depends on timing can escape this check."] if passed else []
-
-    def _describe_coverage(self, *, is_brief: bool) -> str:
-        kill = f"{FAULTS['kill']} "  # the moment of the kill follows
-        moments = [name.removeprefix(kill) for name in self.covered if name.startswith(kill)]
-        faults = [name for name in self.covered if not name.startswith(kill)]
-        if moments:
-            faults.insert(0, kill + format_list(moments))
-        if is_brief and len(faults) > LISTED_FAULTS_MAX:
-            faults = [f"{len(self.covered)} faults, which --json and --report list"]
-        text = f"Covered: {'; '.join(faults) or 'no fault'}"
-        missing = [f"- {name}: {why}" for name, why in self.not_covered.items()]
-        return "\n".join([text, "Not covered:", *missing]) if missing else text
 
     def replay_command(self, finding: Finding) -> str:
         """Return the command that repeats the episode or the run of a finding."""

@@ -1,15 +1,15 @@
-"""Runs the seeds of a command on this machine or on a Dask cluster."""
+"""Chooses whether the seeds of a command run on this machine or on a Dask cluster, and reports their failures."""
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.util import find_spec
 
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
 from minikafka.core.base.extras import install_instruction
-from minikafka.sim.runner.job import Job, JobRefused, Report
-from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
+from minikafka.sim.runner.job import JobRefused
+from minikafka.sim.runner.seed_runner import WorkerFailed
 
 ENGINES = ("local", "dask")
 CLIENTS = "aiokafka"
@@ -27,21 +27,6 @@ def resolve_dask_scheduler(command: str, engine: str | None, scheduler: str | No
     if scheduler and ":" not in scheduler:
         raise UsageFailed(command, f"--scheduler must look like HOST:PORT, not {scheduler!r}")
     return scheduler
-
-
-def run_seeds_on_engine(
-    scheduler: str | None, job: Job, seeds: Sequence[int], *, jobs: int | None = None
-) -> Generator[Report]:
-    """Run seeds on the Dask cluster of a scheduler, or here, and yield their reports.
-
-    Args:
-        jobs: number of seeds that run at a time on this machine; Dask uses all of its threads.
-    """
-    if scheduler is None:
-        return run_seeds(job, seeds, jobs=jobs)
-    from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
-
-    return run_seeds_on_dask(job, seeds, scheduler)
 
 
 @contextmanager

@@ -72,13 +72,6 @@ class Topics(Struct, frozen=True):
     offset: Offset = 0
     new_at: Offset = 0
 
-    @classmethod
-    def from_topics(cls, topics: Iterable[Topic], offset: Offset = 0, new_at: Offset = 0) -> Topics:
-        """Return a `Topics` of these topics."""
-        by_name = {topic.name: topic for topic in topics}
-        by_id = {topic.topic_id: topic for topic in by_name.values()}
-        return cls(by_name, by_id, offset, new_at)
-
     def ids_of_existing(self, names: Iterable[str]) -> tuple[TopicId, ...]:
         """Return the ids of the topics that exist, ascending."""
         topics = (self.by_name.get(name) for name in names)

@@ -19,14 +19,13 @@ from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.core.wire.shapes import Shape, group_entries_by_topic
+from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 
 RETRY_FOR_S = 15.0
 """Seconds for which the producer retries one request."""
 _PRODUCE_TIMEOUT_MS = 2_000
-_NAMED = 9  # the last version of OffsetFetch with topic names
 # The last version of each API that follows the rules before KIP-890.
 _OLDER = {ApiKey.PRODUCE: 11, ApiKey.ADD_PARTITIONS_TO_TXN: 3, ApiKey.TXN_OFFSET_COMMIT: 4, ApiKey.END_TXN: 4}
 # The last version of each API with topic names, for producers of transaction version 2.
@@ -122,15 +121,6 @@ class TransactionalProducer:
         self._sequences[partition] = sequence + len(values)
         return ProducerBatch(partition, self.epoch, sequence, tuple(values), self._now_ms())
 
-    def rewind_sequence_to(self, sent: ProducerBatch) -> None:
-        """Reuse the sequence number of a batch that will not be sent."""
-        self._sequences[sent.topic_partition] = sent.sequence
-
-    def advance_sequence(self, sent: ProducerBatch) -> None:
-        """Advance the sequence number past an accepted batch, if its epoch is still current."""
-        if sent.epoch == self.epoch:
-            self._sequences[sent.topic_partition] = sent.sequence + len(sent.values)
-
     async def send_with_retries(self, sent: ProducerBatch) -> None:
         """Send a batch until it is acknowledged; raises KafkaError, ConnectionLost."""
         await self.add_partition_to_transaction(sent.topic_partition)
@@ -191,20 +181,9 @@ class TransactionalProducer:
             "generation_id_or_member_epoch": generation,
             "member_id": member,
             "group_instance_id": None,
-            "topics": [_build_offset_commit_topic(partition, offset)],
+            "topics": [build_offset_commit_topic(partition, offset)],
         }
-        await self._call_coordinator(ApiKey.TXN_OFFSET_COMMIT, shape, _partition_error_code, self._groups)
-
-    async def commit_offset_outside_transaction(self, partition: TopicPartition, offset: int) -> None:
-        """Commit an offset outside of any transaction; raises KafkaError, ConnectionLost."""
-        shape = {
-            "group_id": self.offsets_group_id,
-            "generation_id_or_member_epoch": -1,
-            "member_id": "",
-            "group_instance_id": None,
-            "topics": [_build_offset_commit_topic(partition, offset)],
-        }
-        await self._call_coordinator(ApiKey.OFFSET_COMMIT, shape, _partition_error_code, self._groups, 8)
+        await self._call_coordinator(ApiKey.TXN_OFFSET_COMMIT, shape, partition_error_code, self._groups)
 
     async def end_transaction(self, *, committed: bool) -> Shape:
         """Commit or abort the transaction; return the request for `resend_end_txn`.
@@ -272,46 +251,17 @@ class TransactionalProducer:
             await backoff.wait()
 
 
-async def fetch_stable_offsets(
-    link: CoordinatorLink, group: str, partitions: Sequence[TopicPartition], draws: Random
-) -> dict[TopicPartition, int]:
-    """Return a group's committed offsets, once no transaction has pending offsets (KIP-447).
-
-    There is no time limit. Cancellation: safe.
-    """
-    wanted = group_entries_by_topic(partitions, partitions_field="partition_indexes")
-    shape = {"groups": [{"group_id": group, "topics": wanted}], "require_stable": True}
-    backoff = Backoff(draws)
-    while True:
-        try:
-            answer = await link.send_request(ApiKey.OFFSET_FETCH, shape, _NAMED)
-            [result] = answer.groups
-            results = [(topic.name, partition) for topic in result.topics for partition in topic.partitions]
-            for code in (result.error_code, *(partition.error_code for _, partition in results)):
-                raise_for_error_code(int(code))
-        except ConnectionLost:
-            await backoff.wait()
-        except KafkaError:
-            await link.disconnect()
-            await backoff.wait()
-        else:
-            await link.disconnect()
-            return {
-                TopicPartition(name, partition.partition_index): partition.committed_offset
-                for name, partition in results
-                if partition.committed_offset >= 0
-            }
-
-
 def _error_code(answer: Any) -> int:
     return int(answer.error_code)
 
 
-def _partition_error_code(answer: Any) -> int:
+def partition_error_code(answer: Any) -> int:
+    """Return the error code of the only partition of a response."""
     return int(answer.topics[0].partitions[0].error_code)
 
 
-def _build_offset_commit_topic(partition: TopicPartition, offset: int) -> Shape:
+def build_offset_commit_topic(partition: TopicPartition, offset: int) -> Shape:
+    """Return the entry of a commit request for one partition."""
     return {
         "name": partition.topic,
         "partitions": [

@@ -97,11 +97,6 @@ class ConsumerGroupModel:
         self.seen: dict[str, ConsumerGroupSnapshot] = {}
         self._joined: tuple[str, int] | None = None
 
-    def has_member(self, group_id: str, member_id: str) -> bool:
-        """Return True if the group has this member according to the committed log."""
-        group = self.truth.get(group_id)
-        return group is not None and member_id in group.members
-
     def apply_record(self, record: ConsumerRecord | StreamsRecord) -> None:
         """Apply a committed record."""
         if isinstance(record, (GroupEpoch, StreamsGroupEpoch)) and record.value is None:

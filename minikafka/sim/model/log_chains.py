@@ -52,17 +52,6 @@ def intact_end_offsets(disk: DiskFiles) -> dict[str, Offset]:
     return ends
 
 
-def damaged_files(disk: DiskFiles) -> Iterator[str]:
-    """Yield the files of logs with a batch that is torn or corrupt, and those of holes."""
-    for name in filter(is_partition_log_file, disk.list("")):
-        if name.endswith(".damaged"):
-            yield name
-        elif name.endswith(_SUFFIX):
-            content = disk.content(name)
-            if sum(batch.size for batch in intact_batches(content)) < len(content):
-                yield name
-
-
 def has_valid_checksum(batch: Batch) -> bool:
     """Return True if a batch has the CRC that its header states."""
     return crc32c(batch.view[ATTRIBUTES_POSITION:]) == batch.crc
@@ -118,19 +107,6 @@ class LogView(NamedTuple):
     end: Offset
     segments: tuple[SegmentView, ...]
     producers: dict[ProducerId, tuple[int, bool]]
-
-    @classmethod
-    def from_log(cls, log: PartitionLog) -> LogView:
-        """Return a view of the log's current state."""
-        segments = tuple(
-            SegmentView(segment.base_offset, segment.next_offset, segment.size, segment.max_timestamp_ms)
-            for segment in log.segments
-        )
-        producers = {
-            producer_id: (entry.last_timestamp_ms, entry.transaction_start is not None)
-            for producer_id, entry in log.producers.entries.items()
-        }
-        return cls(log, log.log_end_offset, segments, producers)
 
 
 class Entry(NamedTuple):

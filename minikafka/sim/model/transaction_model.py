@@ -118,10 +118,3 @@ class TransactionModel:
         transactional_id = self.of_producer.get(producer_id)
         known = None if transactional_id is None else self.known.get(transactional_id)
         return known if known is not None and known.producer_id == producer_id else None
-
-    def first_unfinished_transaction(self) -> str | None:
-        """Return a transaction that is ongoing, or whose markers are not all written."""
-        for transactional_id, known in self.known.items():
-            if known.state in (*PREPARED, TransactionState.ONGOING):
-                return f"{transactional_id}: {known.state.wire_name}"
-        return None

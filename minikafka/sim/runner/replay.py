@@ -56,7 +56,7 @@ def replay_failed_seed(job: Job, failed: Report, *, timeline_lines: int = 0) -> 
         second_trace, third_trace = Path(folder, "second"), Path(folder, "third")
         second = _run_once(job, failed.seed, second_trace)
         shown = second if second.text else failed
-        events = _format_last_events(second, second_trace, timeline_lines)
+        events = format_last_events(second, second_trace, timeline_lines)
         if (second.hash, second.verdict) == (failed.hash, failed.verdict):
             return Replay(shown, identical=True, timeline=events)
         third = _run_once(job, failed.seed, third_trace)
@@ -66,15 +66,6 @@ def replay_failed_seed(job: Job, failed: Report, *, timeline_lines: int = 0) -> 
         for name, report in (("first", failed), ("second", second), ("third", third))
     ]
     return Replay(shown, identical=False, difference="\n".join([*heads, where]), timeline=events)
-
-
-def run_in_process(job: Job, seed: int, timeline_lines: int = 0) -> tuple[Report, Replay]:
-    """Run a seed once, in this process, and keep its trace as a replay does."""
-    with tempfile.TemporaryDirectory() as folder:
-        trace_file = Path(folder, "only")
-        report = job.run(seed, str(trace_file))
-        events = _format_last_events(report, trace_file, timeline_lines)
-    return report, Replay(report, identical=None, timeline=events)
 
 
 def hash_seed_warning() -> str:
@@ -98,7 +89,8 @@ def _run_once(job: Job, seed: int, trace_file: Path) -> Report:
     return report
 
 
-def _format_last_events(report: Report, trace_file: Path, lines: int) -> str:
+def format_last_events(report: Report, trace_file: Path, lines: int) -> str:
+    """Return the last events of a trace and the state at its end, as text."""
     if not lines or not trace_file.exists():
         return ""
     # Imported late: most failures need no timeline, and the module imports every API.

@@ -8,10 +8,10 @@ import socket
 import pytest
 
 from minikafka import AsyncCluster, ConfigError, ErrorCode, KafkaError, Record
-from minikafka.broker.own_tasks import hidden_tasks
 from minikafka.core.wire.codec import encode_request
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
+from tests.support.hidden_tasks import hidden_tasks
 
 
 async def test_record_produced_with_acks_all_is_on_every_replica() -> None:

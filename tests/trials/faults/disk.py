@@ -18,8 +18,8 @@ from minikafka.core.log.damage.own_files import is_partition_log_file, log_names
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, split_batches
 from minikafka.sim.chaos import restart_after
-from minikafka.sim.rules.convergence import check_disks_repaired
 from tests.trials.fault_state import fault_state
+from tests.trials.rules.final_checks import check_disks_repaired
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.disk import SimDisk

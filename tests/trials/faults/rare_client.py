@@ -18,9 +18,9 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.clients.own_producer import TransactionalProducer
 from tests.trials.fault_state import fault_state
 from tests.trials.faults.steps import run_as_exclusive_fault
+from tests.trials.workloads.trial_producer import TrialProducer
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -49,7 +49,7 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
 
 
 async def _write_racing_transactions(simulation: Simulation, draws: Random, version: int) -> None:
-    producer = TransactionalProducer(
+    producer = TrialProducer(
         simulation.bootstrap_servers, f"{_TOPIC}-{version}", [_TOPIC], draws, version, simulation.loop.wall_ms
     )
     first = TopicPartition(_TOPIC, 0)
@@ -98,7 +98,7 @@ def _coordinator_and_leader_hosts(
     return f"b{coordinator}", f"b{leader}"
 
 
-async def _send_oversized_batch(producer: TransactionalProducer, partition: TopicPartition) -> None:
+async def _send_oversized_batch(producer: TrialProducer, partition: TopicPartition) -> None:
     """Add a partition to the transaction with a batch that the leader refuses as too large."""
     sent = producer.build_next_batch(partition, [b"x" * 1_000])
     try:

@@ -69,7 +69,8 @@ class MemberViews:
         if not self._simulation.host(host).up:
             return False
         offsets = self._offsets_model()
-        return offsets is not None and offsets.consumers.has_member(self._group_id, member_id)
+        group = None if offsets is None else offsets.consumers.truth.get(self._group_id)
+        return group is not None and member_id in group.members
 
     def _offsets_model(self) -> OffsetsModel | None:
         """Return the model of the group's offsets partition; None after a permitted loss."""

@@ -26,17 +26,19 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import Shape
 from minikafka.sim.clients.coordinator_link import CoordinatorLink
-from minikafka.sim.clients.own_producer import ProducerBatch, TransactionalProducer, fetch_stable_offsets
+from minikafka.sim.clients.own_producer import ProducerBatch
 from minikafka.sim.rules.read_committed_rules import scan_transactions
 from minikafka.sim.rules.subjects import Subject
 from tests.trials.faults.transaction import APPLICATION_HOST
 from tests.trials.profiles import APPLIED, LEDGER, TransactionPlan
+from tests.trials.rules.final_checks import first_unfinished_transaction
 from tests.trials.workloads.client_workload import (
     close_client_or_restart_its_process,
     close_consumer,
     fail_run_on_error,
 )
 from tests.trials.workloads.transaction_ledger import Attempt, TransactionLedger, committed_values
+from tests.trials.workloads.trial_producer import TrialProducer, fetch_stable_offsets
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -137,7 +139,7 @@ class TransactionWorkload:
         deadline = self.simulation.now + timeout
         while (missing := self.convergence_problem()) is not None:
             if self.simulation.now >= deadline:
-                stuck = self.simulation.invariants.model.transactions.first_unfinished_transaction()
+                stuck = first_unfinished_transaction(self.simulation.invariants.model.transactions)
                 name = None if stuck is None else stuck.rpartition(": ")[0]
                 text = f"{missing}, after {timeout:g} s of waiting"
                 self.simulation.violated("L6", text, Subject(transactional_id=name))
@@ -150,7 +152,7 @@ class TransactionWorkload:
             return None
         # If only an uncommitted tail of the transaction log is lost, the model cannot tell which transactions are
         # open. The logs still can, and `find_violation` still demands every result.
-        undecided = None if model.transactions.may_have_lost else model.transactions.first_unfinished_transaction()
+        undecided = None if model.transactions.may_have_lost else first_unfinished_transaction(model.transactions)
         if undecided is not None:
             return undecided
         for topic_partition in self.output_partitions:
@@ -449,7 +451,7 @@ class RawProtocolWriter(_Application):
         version = draws.choice((0, V2, V2))
         servers = simulation.bootstrap_servers
         wall_ms = simulation.loop.wall_ms
-        producer = TransactionalProducer(servers, self.name, topics, draws, version, wall_ms)
+        producer = TrialProducer(servers, self.name, topics, draws, version, wall_ms)
         try:
             await producer.init_producer_id(draws.choice((3_000, 6_000, 12_000)))
             while True:
@@ -460,7 +462,7 @@ class RawProtocolWriter(_Application):
             simulation.note(f"{self.name} begins anew: {error!r}")
         await producer.close()
 
-    async def _write_one_transaction(self, producer: TransactionalProducer, draws: Random) -> None:
+    async def _write_one_transaction(self, producer: TrialProducer, draws: Random) -> None:
         """Write one transaction; raises KafkaError, ConnectionLost."""
         attempt = self._new_transaction_attempt()
         for part in range(draws.choice((1, 2, 3))):
@@ -483,16 +485,14 @@ class RawProtocolWriter(_Application):
             await producer.send_once(late)
             producer.advance_sequence(late)
 
-    def _build_batch(
-        self, producer: TransactionalProducer, attempt: Attempt, part: int, draws: Random
-    ) -> ProducerBatch:
+    def _build_batch(self, producer: TrialProducer, attempt: Attempt, part: int, draws: Random) -> ProducerBatch:
         topic_partition = TopicPartition(LEDGER, draws.randrange(self._work.plan.partitions))
         values = _draw_record_values(attempt, part, draws)
         for value in values:
             self._work.ledger.record_send(attempt, value, topic_partition)
         return producer.build_next_batch(topic_partition, values)
 
-    async def _commit_offsets(self, producer: TransactionalProducer, attempt: Attempt, draws: Random) -> None:
+    async def _commit_offsets(self, producer: TrialProducer, attempt: Attempt, draws: Random) -> None:
         """Commit an offset in the transaction, and sometimes others outside of it."""
         topic_partition = TopicPartition(LEDGER, 0)
         self._offset += 1
@@ -512,7 +512,7 @@ class RawProtocolWriter(_Application):
         if draws.random() < _REPEATS:
             await producer.commit_offset_outside_transaction(topic_partition, self._offset)
 
-    async def _send_end_txn(self, producer: TransactionalProducer, attempt: Attempt, *, commits: bool) -> None:
+    async def _send_end_txn(self, producer: TrialProducer, attempt: Attempt, *, commits: bool) -> None:
         self._last = None
         attempt.asked = commits
         ended = await producer.end_transaction(committed=commits)

@@ -23,6 +23,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.model.log_chains import LogView
 from minikafka.sim.rules.invariants import MaintenanceEvent
+from tests.trials.rules.log_views import view_of
 
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
@@ -190,7 +191,7 @@ async def check_retention_and_expiry_periodically(simulation: Simulation) -> Non
                 epoch, before = seen.get(key, (-1, None))
                 if before is not None and before.log is log and epoch == leader.leader_epoch:
                     simulation.invariants.run_hook_checks("upkept", _build_maintenance_event(node, before))
-                now[key] = leader.leader_epoch, LogView.from_log(log)
+                now[key] = leader.leader_epoch, view_of(log)
         seen = now
         await simulation.sleep(POLL_S)
 

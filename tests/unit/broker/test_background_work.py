@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Generator
 
 from minikafka.broker.background_work import BackgroundWork
-from minikafka.broker.own_tasks import hidden_tasks
+from tests.support.hidden_tasks import hidden_tasks
 
 
 async def test_stop_cancels_tasks_spawned_while_stopping() -> None:

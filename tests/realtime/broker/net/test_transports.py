@@ -11,10 +11,10 @@ import pytest
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.net.network import Transport
-from minikafka.broker.own_tasks import hidden_tasks
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.system import tcp_connections
+from tests.support.hidden_tasks import hidden_tasks
 
 both = pytest.mark.parametrize("transport", ["memory", "tcp"])
 

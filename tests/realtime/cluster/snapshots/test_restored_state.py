@@ -16,7 +16,7 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.coordinator_queries import fetch_all_groups, fetch_all_transactions
-from minikafka.sim.clients.own_producer import TransactionalProducer
+from tests.trials.workloads.trial_producer import TrialProducer
 
 CONFIG = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2}
 OPERATIONS = 12
@@ -76,7 +76,7 @@ class Operations:
         """Commit or abort a transaction, or leave it open."""
         place, name = self.place(), f"app-{self.draws.randrange(3)}"
         servers = self.cluster.bootstrap_servers
-        producer = TransactionalProducer(servers, name, [place.topic], self.draws, V2)
+        producer = TrialProducer(servers, name, [place.topic], self.draws, V2)
         await producer.init_producer_id(60_000)
         await producer.send_with_retries(producer.build_next_batch(place, [b"a", b"b"]))
         await producer.commit_offset(place, self.draws.randrange(9))

@@ -18,6 +18,7 @@ from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.rules.invariants import ReplicaEvent, TransactionEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from tests.trials.rules.final_checks import first_unfinished_transaction
 from tests.trials.workloads.transaction_ledger import committed_values
 
 CONFIG = {
@@ -123,7 +124,7 @@ def test_transaction_commits_despite_a_broker_crash_at_each_step_of_the_commit(
         assert watch.hit
         await s.wait_until(lambda: all(broker.running for broker in s.brokers))
         await s.converged()
-        await s.wait_until(lambda: s.invariants.model.transactions.first_unfinished_transaction() is None)
+        await s.wait_until(lambda: first_unfinished_transaction(s.invariants.model.transactions) is None)
         found = []
         for topic, index in PLACES:
             leader = s.cluster.leader(topic, index)

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from minikafka.core.log.damage.damage_scan import valid_batches
-from minikafka.sim.rules.convergence import check_disks_repaired
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import BrokerHost, Simulation
 from minikafka.system import shell_command_to_delete
+from tests.trials.rules.final_checks import check_disks_repaired
 
 VALUES = [b"%03d" % number * 100 for number in range(30)]
 FILE = f"t-0/{0:020}.log"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
@@ -46,7 +46,7 @@ class ConsumerDesk(Desk):
 
     def _topics(self) -> Topics:
         topics = [Topic(name, topic_id(name), [()] * count) for name, count in self.counts.items()]
-        return Topics.from_topics(topics, self.offset, self.offset)
+        return topics_of(topics, self.offset, self.offset)
 
     def topics(self, **counts: int) -> None:
         """Replace all topics with the given names and partition counts."""
@@ -188,3 +188,8 @@ class Reader:
         """Return the owned partitions by topic name."""
         names = {topic_id(name): name for name in self.desk.counts}
         return {names[topic]: numbers for topic, numbers in group_partitions_by_topic(self.owned.items()).items()}
+
+
+def topics_of(topics: Iterable[Topic], offset: int = 0, new_at: int = 0) -> Topics:
+    by_name = {topic.name: topic for topic in topics}
+    return Topics(by_name, {topic.topic_id: topic for topic in by_name.values()}, offset, new_at)

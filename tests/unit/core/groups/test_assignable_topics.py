@@ -6,7 +6,8 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.core.groups.assignable_topics import NO_TOPICS, Topic, Topics, subscribed_topics_hash
+from minikafka.core.groups.assignable_topics import NO_TOPICS, Topic, subscribed_topics_hash
+from tests.unit.core.groups.consumer_desk import topics_of
 
 FOO = UUID("11223344-5566-7788-99aa-bbccddeeff00")
 # Partitions, racks of each, and the hash by Utils.computeTopicHash of Apache Kafka 4.1.1.
@@ -31,7 +32,7 @@ def test_group_hash_matches_kafka() -> None:
     """Utils.computeGroupHash goes over the hashes of the topics, in the order of their names."""
     foo = Topic("foo", FOO, [(), (), ()])
     bar = Topic("bar", UUID(int=2), [()])
-    topics = Topics.from_topics([foo, bar])
+    topics = topics_of([foo, bar])
     foo._hash, bar._hash = 1, -2
     assert subscribed_topics_hash(topics, ["foo", "bar"]) == -7441158178328187894
     assert subscribed_topics_hash(topics, ["bar", "foo", "gone"]) == -7441158178328187894

@@ -14,16 +14,16 @@ from msgspec.structs import replace
 from minikafka.broker.partition import Partition
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.sim.model.log_chains import Entry
-from minikafka.sim.rules.convergence import (
+from minikafka.sim.rules.convergence import first_unmet_rule
+from minikafka.sim.scenario import run
+from minikafka.sim.simulation import Simulation
+from tests.trials.profiles import PROFILES
+from tests.trials.rules.final_checks import (
     STEPS_PER_S_MAX,
     check_disks_repaired,
     check_idle_callback_rate,
     check_replicas_equal,
-    first_unmet_rule,
 )
-from minikafka.sim.scenario import run
-from minikafka.sim.simulation import Simulation
-from tests.trials.profiles import PROFILES
 from tests.trials.trial import Trial, draw_trial
 
 CONFIG = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500}
