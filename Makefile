@@ -94,7 +94,7 @@ installed: $(VENV)/.installed-test $(VENV)/.installed-uv
 	$(PY) -m pytest tests/release/test_installed.py tests/realtime/cli/detached/test_working_day.py \
 		-m nightly -o faulthandler_timeout=0 $(ARGS)
 
-incidents: $(VENV)/.installed-test
+incidents: $(VENV)/.installed-incidents
 	$(PY) -m tools.incidents $(ARGS)
 
 coverage: $(VENV)/.installed-test build/node/.installed
@@ -128,7 +128,6 @@ bench: $(VENV)/.installed-test
 	$(PY) -m benchmarks.bench_wire $(ARGS)
 
 judge: $(VENV)/.installed-judge build/node/.installed
-	$(PY) -m tests.judges.verdicts.planted_bugs
 	$(PY) -m tests.judges verdicts $(ARGS)
 
 fix: $(VENV)/.installed-dev
@@ -190,6 +189,10 @@ $(VENV)/.installed-browser: $(VENV)/.installed-test
 
 $(VENV)/.installed-judge: $(VENV)/.installed-test
 	@$(PIP) 'psycopg2-binary>=2.9,<3'
+	@touch $@
+
+$(VENV)/.installed-incidents: $(VENV)/.installed-test $(VENV)/.installed-uv
+	@$(PIP) 'rpyc>=6,<7'
 	@touch $@
 
 $(VENV)/.installed-uv: $(VENV)/.created

@@ -4,6 +4,9 @@
 
 Words choose the files of examples/incidents that have one of them in their name. The docstring of
 a file names the releases and the symptom. Releases and logs are kept in build/incidents.
+
+Old releases of the compiled clients have no wheels for the current Python. Their tests run on `OLD_PYTHON`, with
+the fixtures of incident_plugin.py, while the cluster runs on the current one.
 """
 
 from __future__ import annotations
@@ -15,16 +18,23 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 from xml.etree import ElementTree
+
+from tools.versions import UV, find_python
 
 ROOT = Path(__file__).resolve().parents[1]
 FOLDER = ROOT / "examples" / "incidents"
 HOME = ROOT / "build" / "incidents"
 RUN_S_MAX = 300
+OLD_PYTHON = "3.11"
+"""The newest Python for which all those releases have wheels."""
+COMPILED_CLIENTS = ("aiokafka", "confluent-kafka")
 RELEASES = re.compile(r"^Fails: (\S+) (\S+), with `(.+)`\nPasses: \1 (\S+)$", re.MULTILINE)
 
 
@@ -76,9 +86,9 @@ def install(client: str, release: str) -> Outcome | None:
         npm = [shutil.which("npm") or "npm", "install", "--ignore-scripts", "--no-audit"]
         command = [*npm, "--prefix", str(partial), f"{client}@{release}"]
     else:
-        pip = [sys.executable, "-m", "pip", "install", "--disable-pip-version-check"]
-        wheel = ["--only-binary", ":all:", f"{client}=={release}"]
-        command = [*pip, "--target", str(partial), *wheel]
+        command = [*UV, "pip", "install", "--python", python_of(client), "--target", str(partial)]
+        command += ["--only-binary", ":all:", f"{client}=={release}"]
+        command += ["pytest", "pytest-asyncio", "rpyc"] * is_compiled(client)
     try:
         subprocess.run(command, capture_output=True, text=True, check=True)
     except OSError as error:
@@ -89,9 +99,27 @@ def install(client: str, release: str) -> Outcome | None:
     return None
 
 
+def is_compiled(client: str) -> bool:
+    """Return True if the client, which may have extras, runs on `OLD_PYTHON`."""
+    return client.startswith(COMPILED_CLIENTS)
+
+
+@cache
+def python_of(client: str) -> str:
+    """Return the interpreter for the tests of a client. The old one gets an environment without packages."""
+    if not is_compiled(client):
+        return sys.executable
+    venv = HOME / f"python{OLD_PYTHON}"
+    create = [*UV, "venv", "--no-project", "--allow-existing", "--python", find_python(OLD_PYTHON), str(venv)]
+    if subprocess.run(create, check=False).returncode:
+        sys.exit(f"the old releases of {client} need Python {OLD_PYTHON}: install it, or micromamba")
+    return str(venv / "bin" / "python")
+
+
 def folder_of(client: str, release: str) -> Path:
     """Return the folder of a release. Wheels belong to one version of Python."""
-    return HOME / (sys.implementation.cache_tag or "python") / f"{client}-{release}"
+    python = OLD_PYTHON if is_compiled(client) else sysconfig.get_python_version()
+    return HOME / python / f"{client}-{release}"
 
 
 def run(incident: Incident, release: str | None) -> Outcome:
@@ -104,11 +132,16 @@ def run(incident: Incident, release: str | None) -> Outcome:
     if incident.client and release:
         folder = folder_of(incident.client, release)
         environment |= {"PYTHONPATH": str(folder), "NODE_PATH": str(folder / "node_modules")}
-    command = [sys.executable, "-m", "pytest", str(incident.path), f"--junitxml={report}"]
+    command = [python_of(incident.client or ""), "-m", "pytest", str(incident.path), f"--junitxml={report}"]
+    if is_compiled(incident.client or ""):
+        # The project's own settings load plugins that need the current Python.
+        command += ["-c", os.devnull, f"--rootdir={FOLDER}", f"--confcutdir={FOLDER}", "--asyncio-mode=auto"]
+        command += ["-p", "tools.incident_plugin", f"--cluster-python={sys.executable}"]
     with log.open("wb") as output:
         try:
             subprocess.run(
                 [*command, "-p", "no:cacheprovider"],
+                cwd=ROOT,
                 env=environment,
                 stdout=output,
                 stderr=output,
