@@ -1,7 +1,7 @@
 """Records which lines of the package a process executes; see `tools/line_coverage.py`.
 
-The gate forks about twenty thousand processes. coverage.py writes a database for each of them,
-which takes longer than the tests. This module appends only the lines that are new in a process.
+The gate forks about twenty thousand processes. coverage.py writes a database for each of them, which
+more than doubles the processor time of such tests. This module appends only the lines that are new in a process.
 Python imports it before pytest does, hence PYTEST_DONT_REWRITE.
 """
 
@@ -26,7 +26,7 @@ def pytest_sessionfinish() -> None:
 
 def start(package: str, file: str) -> None:
     """Append `path:line` to `file` for each executed line below `package`, when the process exits."""
-    monitoring = sys.monitoring  # type: ignore[attr-defined,unused-ignore]
+    monitoring = sys.monitoring
     tool, events = monitoring.COVERAGE_ID, monitoring.events
     executed: list[tuple[str, int]] = []
     real_exit, real_open = os._exit, open

@@ -13,6 +13,9 @@ import pytest
 from tools import client_suites
 from tools.client_suites import Command, Librdkafka, Setup, differences, main, recorded, run_suite, run_test
 
+# Only a release needs the tool.
+pytestmark = pytest.mark.nightly
+
 RESULTS = {
     "version": "1.2",
     "kafka": {"a": "passed", "b": "passed", "c": "failed", "d": "skipped", "e": "passed"},
@@ -74,7 +77,6 @@ def test_client_tests_that_need_no_broker_are_excluded(tmp_path: Path) -> None:
     assert chosen == {"default": ("0002_plain", "0003_older"), "noautocreate": ("0004_strict",)}
 
 
-@pytest.mark.long
 def test_client_test_is_killed_at_its_time_limit(tmp_path: Path) -> None:
     log = tmp_path / "log"
     assert run_test(Command(["sleep", "600"], tmp_path, {}), 0.01, log) is None
@@ -82,7 +84,6 @@ def test_client_test_is_killed_at_its_time_limit(tmp_path: Path) -> None:
     assert log.read_text() == "out\n"
 
 
-@pytest.mark.long
 def test_librdkafka_suite_gets_its_group_protocol_from_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -133,7 +134,6 @@ def servers(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return started
 
 
-@pytest.mark.long
 def test_partial_suite_run_keeps_the_stored_results_of_other_tests(tmp_path: Path, servers: list[str]) -> None:
     """`--differing` chooses by the stored results."""
     suite = TwoTests(tmp_path)
@@ -154,7 +154,6 @@ def test_empty_test_selection_is_an_error(tmp_path: Path, servers: list[str]) ->
     assert servers == []
 
 
-@pytest.mark.long
 def test_resumed_suite_runs_only_the_tests_that_have_not_passed(tmp_path, servers, capsys):
     options = Namespace(tests=None, on=None, differing=False, resume=True, limit=600)
     run_suite(TwoTests(tmp_path), options, tmp_path)
@@ -163,7 +162,6 @@ def test_resumed_suite_runs_only_the_tests_that_have_not_passed(tmp_path, server
     assert capsys.readouterr().out.split() == ["minikafka", "failed", "second"]
 
 
-@pytest.mark.long
 def test_client_suite_exits_with_2_if_too_many_tests_fail_on_apache_kafka(tmp_path, servers, monkeypatch, capsys):
     monkeypatch.setitem(client_suites.SUITES, "librdkafka", TwoTests)
     monkeypatch.setattr(client_suites, "missing_tools", lambda: None)

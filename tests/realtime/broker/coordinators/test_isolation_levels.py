@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from benchmarks.transaction_reads import ABORTED, CLIENTS, COMMITTED, ISOLATIONS
+from tests.support.transaction_reads import ABORTED, CLIENTS, COMMITTED, ISOLATIONS
 
 if TYPE_CHECKING:
     from minikafka import Cluster

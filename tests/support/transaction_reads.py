@@ -1,20 +1,10 @@
-"""One record of an aborted transaction, one of a committed one: what is a consumer handed?
-
-By three clients, each with a producer and consumers of its own. As a program it prints one JSON
-line: what the consumer of committed records was handed, and what the other one.
-
-    python -m benchmarks.transaction_reads CLIENT BOOTSTRAP TOPIC
-"""
+"""Writes an aborted and a committed transaction with each of three clients, and reads them."""
 
 from __future__ import annotations
 
-import argparse
 import asyncio
-import json
-import os
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
 __all__ = ["ABORTED", "CLIENTS", "COMMITTED", "ISOLATIONS", "Client"]
 
@@ -145,33 +135,3 @@ CLIENTS = {
     "kafka-python": Client("kafka", kafka_python_write, kafka_python_read),
     "aiokafka": Client("aiokafka", aiokafka_write, aiokafka_read),
 }
-
-
-def handed(client: Client, options: argparse.Namespace) -> dict[str, Any]:
-    """Write, and return what is handed over, by isolation level."""
-    servers, topic, silence_s = options.bootstrap, options.topic, options.silence
-    client.write(servers, topic)
-    return {
-        isolation: [each.decode() for each in client.read(servers, topic, isolation, silence_s)]
-        for isolation in ISOLATIONS
-    }
-
-
-def main() -> None:
-    """Write, read twice, and print what was handed over."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("client", choices=CLIENTS)
-    parser.add_argument("bootstrap")
-    parser.add_argument("topic")
-    parser.add_argument("--silence", type=float, default=2.0, help="seconds")
-    options = parser.parse_args()
-    try:
-        answer = handed(CLIENTS[options.client], options)
-    except Exception as error:  # noqa: BLE001 - what a system cannot do is its answer
-        answer = {"error": f"{type(error).__name__}: {error}"}
-    print(json.dumps(answer), flush=True)
-    os._exit(0)  # a client of a system that does not answer would wait for it as it ends
-
-
-if __name__ == "__main__":
-    main()

@@ -1,4 +1,4 @@
-"""The generated services, their truth and the planted bugs of tests/judges/verdicts/ are sound."""
+"""The generated services and their truth are sound."""
 
 from __future__ import annotations
 
@@ -8,10 +8,8 @@ from typing import Any
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from tests.house.tree import ROOT
 from tests.judges.verdicts.design import Design, is_buildable
 from tests.judges.verdicts.generator import RIGHT_VALUES, design_of, twin_of
-from tests.judges.verdicts.planted_bugs import BUGS, JUDGE, TESTS
 from tests.judges.verdicts.practices import objection_to
 from tests.judges.verdicts.truth import MISTAKES, TWINS, mistakes_of, outcome_of, true_causes
 
@@ -113,12 +111,3 @@ def test_check_result_is_scored_by_comparing_its_exit_code_and_causes_with_the_k
 )
 def test_fix_is_useless_if_the_service_follows_it_already(values: dict[str, Any], fix: str, objection: str) -> None:
     assert objection_to(fix, Design(**values)) == objection
-
-
-def test_patch_of_each_planted_bug_still_matches_the_source() -> None:
-    """Its right text occurs once, and the file is still Python with the wrong text."""
-    assert all((ROOT / name).exists() for name in TESTS)
-    for name, bug in BUGS.items():
-        text = (ROOT / JUDGE / bug.file).read_text("utf-8")
-        assert text.count(bug.right) == 1, name
-        compile(text.replace(bug.right, bug.wrong), bug.file, "exec")
