@@ -20,6 +20,7 @@ class Topic:
         records: the values in each partition, oldest first. Aborted records and markers are "".
         transaction: the id of the open transaction, which has written one record to partition 0.
         stable: the number of values in partition 0 before that transaction.
+        has_offsets: the group has offsets in it.
     """
 
     replicas: int
@@ -27,6 +28,7 @@ class Topic:
     config: dict[str, str] = field(default_factory=dict)
     transaction: str | None = None
     stable: int = 0
+    has_offsets: bool = False
 
     @property
     def values(self) -> list[str]:
@@ -88,6 +90,11 @@ class Account:
 
     def brokers_in(self, *states: str) -> list[int]:
         return [broker for broker, state in self.brokers.items() if state in states]
+
+    @property
+    def is_group_stored(self) -> bool:
+        """False if the group has no offsets left, so that it ends with its coordinator."""
+        return any(topic.has_offsets for topic in self.topics.values())
 
     @property
     def is_whole(self) -> bool:

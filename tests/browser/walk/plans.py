@@ -229,7 +229,7 @@ class _Planner:
             case "reset":
                 # A group misses records only if it has had an offset before them.
                 arguments["to"] = self.random.choice((["earliest"], ["latest"], *[["earliest", "latest"]] * 3))
-                self.account.has_group = True
+                self.account.has_group = topic.has_offsets = True
             case "open transaction":
                 topic.transaction = arguments["id"] = arguments["value"] = self._value(SEARCH)
                 topic.stable = len(topic.records[0])

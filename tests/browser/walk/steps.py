@@ -63,7 +63,7 @@ def _restart_up(walker: Walker) -> None:
 def _reset_group(walker: Walker, step: Step) -> None:
     """Reset the group once or twice. The last reset can use the dialog, because the group has a card by then."""
     topic, (*earlier, last) = step.arguments["topic"], step.arguments["to"]
-    uses_dialog = step.clicks and (earlier or walker.account.has_group)
+    uses_dialog = step.clicks and (earlier or walker.account.is_group_stored)
     for to in earlier if uses_dialog else (*earlier, last):
         walker.server.post("groups/reset-offsets", group=GROUP, topic=topic, to=to)
     if uses_dialog:

@@ -191,14 +191,14 @@ def judge_follow(tab: Tab, found: dict[str, Any] | None, topic: Topic | None) ->
         yield f"Follow warns although all partitions are available: {messages!r}"
 
 
-def judge_group(tab: Tab, listing: CompletedProcess[str]) -> Iterator[str]:
+def judge_group(tab: Tab, listing: CompletedProcess[str], account: Account) -> Iterator[str]:
     """Compare the card of the group with the output of `minikafka lost --group`."""
     card, is_final = tab.group_card(GROUP), "not final" not in listing.stderr
     has_answer = not is_final or listing.stdout or listing.returncode == 0
     if card is None or not has_answer:
         if listing.stdout or (card is not None and "no coordinator lists it" not in card):
             yield f"the card is {card!r}, but the command says {listing.stdout + listing.stderr!r}"
-        elif "no group" not in listing.stderr:
+        elif account.is_group_stored and "no group" not in listing.stderr:
             yield from lacks("Groups without its group", tab.main_text(), "(may be missing|BROKER_NOT_AVAILABLE)")
         return
     ranges = re.findall(r"^(\S+) \((offsets? (\d+)(?: to (\d+))?)\)", listing.stdout, re.MULTILINE)

@@ -80,7 +80,7 @@ class Walker:
 
     def _compare_group(self) -> Iterator[str]:
         if self.account.has_group:
-            return verdicts.judge_group(self.inspector, self.server.list_missed_records())
+            return verdicts.judge_group(self.inspector, self.server.list_missed_records(), self.account)
         return verdicts.differs("the card of a group that does not exist", self.inspector.group_card(GROUP), None)
 
     def _compare_follow(self) -> Iterator[str]:
