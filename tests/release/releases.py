@@ -29,15 +29,20 @@ def archives(name: str) -> dict[str, Path]:
     return {version: found[version] for version in sorted(found, key=version_key)}
 
 
+def _commits() -> dict[str, str]:
+    """Return the commit of each release. One without changes of its own is named in the section of another."""
+    changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
+    return dict(re.findall(r"(\d+\.\d+\.\d+)(?:\n\nCommit| \(commit) `(\w+)`", changelog))
+
+
 def released_versions() -> list[str]:
     """Return the releases in the changelog, oldest first."""
-    return re.findall(r"(?m)^## (\d\S*)$", (ROOT / "CHANGELOG.md").read_text("utf-8"))[::-1]
+    return sorted(_commits(), key=version_key)
 
 
 def extract_package(version: str, parent: Path) -> Path:
     """Return a new folder that contains the package of a release, from the commit that the changelog names."""
-    changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
-    (commit,) = re.findall(rf"(?m)^## {re.escape(version)}\n\nCommit `(\w+)`", changelog)
+    commit = _commits()[version]
     archive = subprocess.run(["git", "archive", commit, "minikafka"], cwd=ROOT, stdout=subprocess.PIPE, check=True)
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
         tar.extractall(parent / version, filter="data")
