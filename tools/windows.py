@@ -81,7 +81,9 @@ def install_packages() -> None:
     packages = VENV / "Lib" / "site-packages"
     install = [sys.executable, "-m", "uv", "pip", "install", "--quiet", "--target", str(packages)]
     target = ["--python-platform", "x86_64-pc-windows-msvc", "--python-version", PYTHON]
-    subprocess.run([*install, *target, "--editable", f"{ROOT}[test]"], check=True)
+    excluded = HOME / "excluded.txt"
+    excluded.write_text("lz4", "ascii")  # it has no wheel for this Python, and the portability suite does not use it
+    subprocess.run([*install, *target, "--excludes", excluded, "--editable", f"{ROOT}[test]"], check=True)
     for file in packages.glob("*minikafka*.pth"):
         file.unlink()  # it is a hard link into uv's cache, which other environments install from
         file.write_text(in_wine(ROOT), "utf-8")
@@ -92,7 +94,7 @@ def main() -> int:
     for program, package in PROGRAMS.items():
         if shutil.which(program) is None:
             sys.exit(f"make windows needs {program}: install {package or 'it'}")
-    stamp = HOME / ".installed"
+    stamp = HOME / f".installed-{PYTHON}"  # so a folder with another Python is made again
     if not stamp.exists():
         install_python()
     if not stamp.exists() or stamp.stat().st_mtime < (ROOT / "pyproject.toml").stat().st_mtime:

@@ -75,7 +75,8 @@ def services() -> dict[str, Service]:
 
 def test_image_is_slim_and_not_root(dockerfile: Instructions) -> None:
     """The image is a slim Python we support, and its process is not root."""
-    assert re.fullmatch(r"python:3\.1[1-9]-slim", last(dockerfile, "FROM").split()[0])
+    version = (ROOT / ".python-version").read_text("utf-8").strip()
+    assert last(dockerfile, "FROM").split()[0] == f"python:{version}-slim"
     assert int(last(dockerfile, "USER")) > 0
     words = [name for name, _ in dockerfile]
     assert words.index("USER") < words.index("ENTRYPOINT")
