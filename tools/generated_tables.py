@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from inspect import isclass
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from inspect import getdoc, isclass
 from typing import Any
 
 import click
@@ -28,25 +28,57 @@ FAULTS_PAGE = """\
 
 Made from `minikafka/faults/` by `tools/gen_docs.py`; do not edit. [Faults](../guides/faults.md) explains how to use these.
 
-Each method links to its full description. All routes use POST. Routes under `/v1/brokers` take their arguments in the query string, and the
-others take a JSON body. `minikafka COMMAND --help` lists the arguments of a command.
+You can inject each fault with a method of the cluster, a route of [the HTTP API](http.md#break-brokers-and-links) or a command. For example, these three cut the power of broker 2:
+
+| from | how |
+|---|---|
+| Python | `kafka.crash(2, mode="power")` |
+| HTTP | `POST /v1/brokers/2/crash?mode=power` |
+| a shell | `minikafka crash 2 --mode power` |
+
+All routes use POST. Routes under `/v1/brokers` take their arguments in the query string, and the others take a JSON body.
+Each method below links to its full description, and `minikafka COMMAND --help` lists the arguments of a command.
 
 {faults}"""
 
 EVENTS_PAGE = """\
 # Reference: events
 
-Made from the event classes by `tools/gen_docs.py`; do not edit. [Events](../guides/events.md) explains how to read the history.
+Made from the event classes by `tools/gen_docs.py`; do not edit.
+
+A cluster records what happens in it as a list of events, which [the guide](../guides/events.md) introduces. An event's `kind` says what happened, and its `reason` says why:
+
+```python
+def test_stopped_follower_leaves_the_isr(kafka):
+    kafka.create_topic("orders")
+    follower = kafka.describe("orders", 0).replicas[1]
+    kafka.stop(follower)
+    kafka.wait_until(lambda: kafka.events.filter(kind="isr", topic="orders"))
+
+    [event] = kafka.events.filter(kind="isr", topic="orders")
+    assert (event.reason, event.broker) == ("shutdown", follower)
+```
+
+Every event also has a `time_ms` on the cluster's clock, and the attributes `broker`, `topic`, `partition` and `group`, which are None if they do not apply.
+`str(event)` describes it in one sentence.
 
 ## Kinds
+
+Some kinds have two rows, which you can tell apart by [their reasons](#reasons). [The last section](#attributes) explains the attributes that are not obvious.
 
 {kinds}
 ## Reasons
 
-The reason of a `fault`, `partition` or `heal` event is the name of [the fault's method](faults.md). It is `rule` when a `FaultRule` hits its
-first request. For the other kinds, the table shows how the history describes each reason, with example numbers.
+The reason of a `fault`, `partition` or `heal` event is the name of [the fault's method](faults.md), such as `crash`. A `FaultRule` causes one `fault` event with the reason `rule`, when it hits its
+first request.
 
-{reasons}"""
+The table lists the reasons of the other kinds. The words in parentheses are from the event's sentence, with example numbers. The reason `restore` means that you have restored a snapshot, and
+those of `race` name [the race](../guides/troubleshooting.md#a-test-is-flaky-on-apache-kafka) that a client has lost.
+
+{reasons}
+## Attributes
+
+{attributes}"""
 
 OPTIONS_PAGE = """\
 # Reference: options
@@ -97,16 +129,30 @@ def faults_page() -> str:
 
 def events_page() -> str:
     """Return the whole text of docs/reference/events.md."""
-    kinds = [_event_row("`fault`, `partition`, `heal`", FaultInjected)]
-    classes: list[Any] = [each for each in vars(events).values() if isclass(each) and "_kind" in vars(each)]
-    kinds += [_event_row(f"`{vars(each)['_kind']}`", each) for each in classes]
+    classes: list[tuple[str, Any]] = [("`fault`, `partition`, `heal`", FaultInjected)]
+    classes += [(f"`{vars(each)['_kind']}`", each) for each in vars(events).values() if _is_event_with_kind(each)]
+    kinds = [_event_row(kind, each) for kind, each in classes]
+    attributes = [row for kind, each in classes for row in _attribute_rows(kind, each)]
     reasons = [
         (f"`{kind}`", "; ".join(_describe_reason(kind, reason) for reason in words))
         for kind, words in event_reasons.REASONS.items()
     ]
     return EVENTS_PAGE.format(
-        kinds=_table(("kind", "meaning", "further attributes"), kinds), reasons=_table(("kind", "reasons"), reasons)
+        kinds=_table(("kind", "meaning", "further attributes"), kinds),
+        reasons=_table(("kind", "reasons"), reasons),
+        attributes=_table(("kind", "attribute", "meaning"), attributes),
     )
+
+
+def _attribute_rows(kind: str, event: type[events.Event]) -> Iterator[tuple[str, str, str]]:
+    """Yield a row for each attribute that the docstring of an event describes."""
+    section = (getdoc(event) or "").partition("Attributes:")[2]
+    for name, text in re.findall(r"^    (\w+): (.+(?:\n {8}.+)*)", section, re.MULTILINE):
+        yield kind, f"`{name}`", " ".join(text.split())
+
+
+def _is_event_with_kind(value: object) -> bool:
+    return isclass(value) and "_kind" in vars(value)
 
 
 def _event_row(kind: str, event: type[events.Event]) -> tuple[str, str, str]:

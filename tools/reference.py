@@ -335,6 +335,23 @@ Made from docstrings by `tools/gen_docs.py`; do not edit.
 
 Import these names with `from minikafka import sim`. [Simulation](../guides/simulation.md) explains how they work together.
 Arguments such as `topic` have the same meaning as in [the cluster's methods](cluster.md#methods).
+
+A *scenario* is an async function that gets a [`Simulation`](#simulation), called `s` on this page. A *run* executes the scenario with one seed, in virtual time.
+A *host* is a simulated machine, for a broker or for your application. This scenario kills a broker after 5 virtual seconds, and checks the logs once the cluster has recovered:
+
+```python
+from minikafka import faults, sim
+
+
+async def scenario(s: sim.Simulation) -> None:
+    s.at(5, faults.Crash(2))
+    await s.chaos(until=20)  # restarts the broker at the end
+    await s.converged()
+    s.check(sim.replicas_agree)
+
+
+assert sim.run(scenario, seed=1, topics={"orders": 3}).error is None
+```
 """
 
 
@@ -390,18 +407,20 @@ def simulation_reference() -> str:
         _text("sim.SimDisk"),
         *_members("disk", "sim.SimDisk"),
         "## Network\n",
-        "`s.network`, a `SimNetwork`, has these methods. Name a machine by its broker id, its name or its `Host`; `a` and `b` can also be lists.\n",
+        "`s.network` is a `SimNetwork`. Name a machine by its broker id, its name or its `Host`. The arguments `a` and `b` can also be lists,",
+        'as in `s.network.partition("shop", [1, 2])`.\n',
         *_members("network", "sim.SimNetwork"),
         "## Faults\n",
-        "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them, but there is no `sim.reassign`.",
-        "`sim.crash` is an alias of `kill`.\n",
+        "These are the kinds of random faults for `s.chaos`, as in `s.chaos(sim.kill, sim.pause)`. `sim.ALL_KINDS` holds all of them.",
+        "`reassign` is only in that collection, so you cannot write `sim.reassign`. `sim.crash` is an alias of `sim.kill`.\n",
         _table(kinds),
-        "`s.at` takes a `Fault` from `minikafka.faults`, and `s.on_fault` gets one. These are [the faults of a cluster](faults.md):",
+        "To inject one particular fault, pass a `Fault` from `minikafka.faults` to `s.at`, as in `s.at(5, faults.Crash(2))`. The callbacks in `s.on_fault` get such values too.",
+        "These work like [the faults of a cluster](faults.md):",
         ",\n".join(f"`{_call(kind)}`" for kind in FAULTS if kind in common) + ".\n",
         "A simulation also has these:\n",
         _table({_call(kind): kind for kind in FAULTS if kind not in common}),
         "## Checks\n",
-        "Pass these to `s.check`.\n",
+        "Pass these to `s.check`, as in `s.check(sim.no_acked_lost, sim.no_duplicates)`.\n",
         _table({check.__name__: check for check in checks}),
         "## Errors\n",
         _table({error.__name__: error for error in errors}),
