@@ -267,6 +267,7 @@ def cluster_reference() -> str:
         described("FaultRule"),
         "`cluster.faults`, a `RequestFaults`, has these methods.\n",
         *_members("faults", "RequestFaults"),
+        "### `ActiveFault`\n",
         "`faults.add`, `fail_next` and `lose_response` return an `ActiveFault`. If you use it in a `with` block, the end of the block removes its rule.\n",
         _details("ActiveFault"),
         *_members("fault", "ActiveFault"),

@@ -44,8 +44,9 @@ class LostRecords:
             topic: name of the topic.
 
         Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE while a partition has no leader, or
-                waits for a copy of damaged records. `wait_until` retries after this error.
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE while a partition has no leader.
+                You also get that error while a broker with a damaged log file is fetching the missing records from
+                another replica. `wait_until` retries after LEADER_NOT_AVAILABLE.
             RuntimeError: the list would be incomplete, and the message says why. For example, the lost records
                 exceed the 64 MiB that the cluster keeps, or a partition can never get a leader again.
         """

@@ -271,8 +271,10 @@ class RequestLog(Sequence[RecordedRequest]):
     """The most recent requests that clients sent to the cluster's brokers, in the order of their responses.
 
     Requests between brokers are not included, nor those of the cluster's own methods, such as
-    `create_topic`. The requests of idle clients do not push out writes, commits and errors, and only
-    requests that a fault rule changed push out others of that kind.
+    `create_topic`.
+
+    The log keeps up to 5,000 requests of each of three kinds: those that a fault rule has changed, those
+    of idle clients, and all others. So an idle consumer's heartbeats never displace a write or a commit.
     """
 
     def __init__(self, journal: RequestJournal, topic_name: Callable[[UUID], str | None]) -> None:

@@ -30,14 +30,19 @@ class DuplicateRecords:
         `reason` of a `Duplicate` therefore describes that previous write:
 
         - `"unacknowledged"`: a broker stored the record, but its response was an error, was lost, or came after
-          the connection had closed. This does not apply if the broker then acknowledged an idempotent retry.
+          the connection had closed.
         - `"slow-response"`: the response took more than a second, or a fault held or delayed it.
         - `"sent-again"`: the write went well. The application wrote an equal record, on purpose or because it
           processed its input twice.
         - `"unknown"`: the cluster does not remember the write, for example because it happened before the start.
 
-        A fault can hold a request for so long that its retry is stored first. The reason then describes the held
-        request.
+        The retry of an idempotent producer creates no copy, and its acknowledgement counts for the original write.
+        If the application then writes the record again, the reason is `"sent-again"`, or `"slow-response"` if the
+        two attempts together took more than a second.
+
+        A fault can hold a request for so long that the client's retry is stored first. The record of the original
+        request is then the later one in the log, so it is listed as the copy. Its `reason` describes what went
+        wrong with that original request.
 
         Args:
             topic: name of the topic.

@@ -148,10 +148,12 @@ class RequestFaults:
         writes to `orders`. The arguments from `topic` to `group` select the requests, as in `FaultRule`. If
         you pass `topic` or `partition`, the other partitions of the same request succeed.
 
-        With a pytest fixture and in a simulation, your test fails if no request ever triggers the fault. If
-        that is acceptable, call `remove()` on the returned object, or read its `fired`. You can also use that
-        object in a `with` block. The end of the block removes the fault, but the test still fails if no request
-        has triggered it.
+        Your test fails if no request ever triggers the fault. This check applies to the clusters of the pytest
+        fixtures `kafka`, `async_kafka` and `kafka_session`, and also to simulations. If the fault need not fire,
+        turn the check off by calling `remove()` on the returned object, or by reading its `fired`.
+
+        You can also use the returned object in a `with` block, to limit the time in which the fault can fire.
+        Unlike `remove()`, the end of the block does not turn the check off.
 
         Args:
             api: name of the API, for example "Produce"; None matches every API.

@@ -52,8 +52,9 @@ class MissedRange:
     - `"delete-records"`: a DeleteRecords request deleted them before the group had committed them.
     - `"truncation"`: the log lost records that the group had read, and these records reuse their offsets.
     - `"recreated"`: the topic was deleted and created again, and the group kept its former position.
-    - `"beyond-end"`: a consumer had committed an offset beyond the end of the log before they were written.
-    - `"reset"`: the group's offset was reset past them.
+    - `"beyond-end"`: a consumer had committed an offset beyond the end of the log, and the records were
+      later written below that offset.
+    - `"reset"`: an admin request reset the group's offset past the records.
     - `"seek"`: a consumer went to a later offset, or committed one.
 
     Args:

@@ -207,8 +207,9 @@ class AsyncService:
         - It also expires the other disconnected members of the same groups, because the new process would have
           to wait for them.
         - It expires static members too, so test static membership with `kill` and `start` instead.
-        - The skipped time counts towards the timeout of the service's open transactions. It does not affect other
-          clients or retention.
+        - It makes the service's open transactions older by the session time that it has skipped, so they time
+          out sooner.
+        - It does not advance the cluster's clock, so retention and the timeouts of running clients are unaffected.
 
         If a coordinator is failing over, the method first waits for it, for at most half of a wait's default timeout.
         With `--kafka-bootstrap`, it cannot skip any time, so the new process may have to wait for the session timeout.

@@ -41,8 +41,9 @@ class ReplicaState:
         log_end_offset: offset of the next record.
         high_watermark: the offset after the last committed record. For the leader, it includes all records
             that former leaders have committed. A follower's high watermark is one fetch behind.
-        last_stable_offset: the offset at which a `read_committed` consumer stops. For the leader, it
-            includes each transaction that `records` shows, even if that transaction's marker has not arrived yet.
+        last_stable_offset: the offset at which a `read_committed` consumer stops. For the leader, this value
+            agrees with `records`: it moves past a transaction as soon as the commit is acknowledged. Kafka's own
+            last stable offset moves a moment later, when the transaction's marker arrives.
     """
 
     log_start_offset: int

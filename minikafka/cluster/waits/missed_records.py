@@ -49,8 +49,9 @@ class MissedRecords:
                 its partitions is down. `wait_until` retries after these three.
             RuntimeError: the cluster cannot know the answer, and the message says why. For example, it cannot tell the
                 group's consumer from another one with the same `client.id`, the group has more than 1,000 gaps in
-                one partition, or 1,000 other groups have been used since this one. It also cannot know the answer if
-                a consumer has outlived a deleted topic of the same name, and its commit may belong to that topic.
+                one partition, or 1,000 other groups have been used since this one. It can also happen if you delete
+                a topic and create it again while a consumer is running, because that consumer's next commit may be
+                its position in the old topic.
             ValueError: the group is a share group, which commits no offsets.
         """
         misses = find_misses_of_existing_group(self._brokers, self._waits, group)

@@ -99,7 +99,8 @@ class Waits:
         Args:
             predicate: a function without arguments. `Cluster` calls it in your thread, so it may block.
                 `AsyncCluster` calls it in the brokers' event loop, so it must not block, but it may be async.
-                At the timeout, the wait cancels an async call, once that call has run for half a second.
+                If an async call is still running at the timeout, the wait cancels it. Each call gets at least
+                half a second, so the wait can exceed its timeout by that much.
             timeout: seconds to wait. The default is 10, or five times `broker.session.timeout.ms`
                 if that is longer. With `defaults="kafka"`, it is therefore 45.
 
@@ -129,13 +130,15 @@ class Waits:
 
         - Its fetch for that partition is waiting at the broker.
         - It has fetched that partition since the wait began.
-        - It is still working through records that it has fetched.
+        - It seems to be busy with records that it has fetched earlier, for example because it has not
+          committed them yet.
 
         The method works for consumer groups of either protocol, share groups and streams groups. The
         members of a streams group need not fetch at all.
 
-        A consumer that is paused, frozen, cut off or not polled does not fetch, so the wait times out. If
-        that is intended, call `wait_until(lambda: cluster.group(name).is_stable)` instead.
+        A consumer does not fetch while its partitions are paused, its process is frozen or cut off, or your
+        code does not poll it. Unless it seems to be busy with earlier records, the wait then times out. If
+        your consumer is not meant to fetch, call `wait_until(lambda: cluster.group(name).is_stable)` instead.
 
         A killed consumer does not count as a member, but it keeps its partitions until its session expires.
         `service.restart()` skips that time. If you have killed a consumer in another way, wait for its
@@ -187,26 +190,29 @@ class Waits:
         results. The method does not wait for the records of an open transaction, or for those after it.
 
         The wait covers the topics in which the group has a committed offset, and those that its members
-        subscribe to. The topics of a member that has left or died still count. They stop counting when a
-        new member subscribes to at least one of them, because the wait takes that member for its successor.
+        subscribe to. If a member leaves or dies, its subscription still counts. A new member that shares a
+        topic with that subscription replaces the old member, and only the new subscription counts from then on.
 
         If the group has missed records, the wait times out, and its message gives the cause. See
         `missed_records` for what that means. The wait accepts missed records in these cases:
 
-        - An offset reset, a seek or a DeleteRecords request has caused them, because those are deliberate.
-        - They were written before the group first started with `auto.offset.reset=latest`, and the group
-          has since read and committed some other record.
+        - The gap is deliberate: a consumer has skipped the records with a seek, or an admin request has moved
+          the group's offset past them or deleted them. A jump by `auto.offset.reset` is not deliberate.
+        - A new group with `auto.offset.reset=latest` has skipped the records that were written before its first
+          start. The wait accepts this only after the group has read and committed some other record. Until then,
+          it is more likely that your test has written its input too early.
         - You pass `allow_missed=True`.
 
         For consumers that use `assign()`, these rules apply:
 
         - Their group does not exist until its first commit.
-        - The wait covers the partitions whose committed offsets they have requested. If a consumer chooses
-          its own offsets instead, the wait covers what its client id fetches from the topics in which the
-          group has committed.
-        - A consumer that has never committed may be your test's own reader. If it is connected, and has
-          records left in a topic in which the group has no offset, the wait times out. Pass `topics` to
-          leave that topic out.
+        - The wait covers the partitions whose committed offsets they have requested.
+        - A consumer that chooses its own offsets makes no such request, so the wait recognizes its fetches by
+          its client id. It covers the fetched partitions, but only in topics in which the group has committed.
+        - Your test may read the service's output with the service's `group.id`, and never commit. The wait cannot
+          tell that consumer from a worker before its first commit. So while the consumer is connected, the wait
+          expects commits in the output topic too, and times out. To prevent that, list the service's input in
+          `topics`, or give your test's consumer another `group.id`.
 
         If several groups share a `client.id`, and the cluster cannot tell their connections apart, the wait
         can return early. Give each group its own `client.id` to prevent that.
