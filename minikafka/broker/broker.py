@@ -20,7 +20,7 @@ from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.broker.lifecycle import BrokerLifecycle
-from minikafka.broker.memory_limit import MemoryLimit
+from minikafka.broker.memory_limit import MemoryBudget, MemoryLimit
 from minikafka.broker.net.network import Network
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory
@@ -144,7 +144,7 @@ class Broker:
         observer: follows the work of the broker, for checks; None in production.
         log_memory_max_bytes: bounds the records in memory; the others are read from `storage`.
             None keeps all of them in memory.
-        capacity_bytes: default of log.memory.max.bytes if `storage` is in memory; None for no
+        memory_budget: limits a `storage` in memory unless log.memory.max.bytes is set; None for no
             limit.
         is_from_files: the storage may differ from what the broker's last process has left.
         events: the history of the cluster; None gives the broker one of its own.
@@ -179,7 +179,7 @@ class Broker:
         advertised_to_brokers: tuple[str, int] | None = None,
         log_directory: uuid.UUID = ZERO_ID,
         log_memory_max_bytes: int | None = None,
-        capacity_bytes: int | None = None,
+        memory_budget: MemoryBudget | None = None,
         is_from_files: bool = False,
         events: EventHistory | None = None,
         races: Races | None = None,
@@ -198,7 +198,7 @@ class Broker:
         self.purgatory = Purgatory(clock, timers, network.turns)
         self.work = BackgroundWork(asyncio.get_running_loop(), f"broker {node_id}", timers)
         self._create_log_memory = _create_log_memory(log_memory_max_bytes, config)
-        self.memory_limit = _create_memory_limit(config, storage, capacity_bytes)
+        self.memory_limit = _create_memory_limit(config, storage, memory_budget)
         self._stored_logs = StoredLogs(storage, self._create_log_memory, clock.wall_ms())
         machine = open_quorum_machine(config, directory_id, voters, storage, seeds, observer, self._stored_logs)
         self.metadata = MetadataView(config, machine, self.purgatory)
@@ -580,9 +580,9 @@ def _create_log_memory(max_bytes: int | None, config: BrokerConfig) -> LogMemory
     return LogMemory(max_bytes, config.log_index_interval_bytes, unread_bytes_max)
 
 
-def _create_memory_limit(config: BrokerConfig, storage: Storage, capacity_bytes: int | None) -> MemoryLimit | None:
-    given = config.log_memory_max_bytes
-    max_bytes = capacity_bytes if given is None else given
-    if max_bytes is None or not isinstance(storage, MemoryStorage):
+def _create_memory_limit(config: BrokerConfig, storage: Storage, budget: MemoryBudget | None) -> MemoryLimit | None:
+    if not isinstance(storage, MemoryStorage):
         return None
-    return MemoryLimit(config.node_id, storage, max_bytes)
+    if config.log_memory_max_bytes is not None:
+        return MemoryLimit.of_one_broker(config.node_id, storage, config.log_memory_max_bytes)
+    return None if budget is None else MemoryLimit(storage, budget)

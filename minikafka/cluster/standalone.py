@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.net.network import Network
 from minikafka.cluster.nodes.data_directory import DataDirectory
-from minikafka.cluster.nodes.hosting import BrokerEnvironment, DataDirectoryRefused, host_memory_limit_bytes
+from minikafka.cluster.nodes.hosting import BrokerEnvironment, DataDirectoryRefused, process_memory_budget
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
@@ -289,6 +289,8 @@ class StandaloneBroker:
         clock = LoopClock(loop.time, wall_ms)
         events = EventHistory(clock.wall_ms)
         events.expects_failures = True  # they come from outside the process
+        budget = process_memory_budget()
+        budget.add(self, [storage] if isinstance(storage, MemoryStorage) else [])
         return BrokerEnvironment(
             listeners=listeners,
             network=Network(loop, "tcp", dict(options.voters), opener=opener),
@@ -299,7 +301,7 @@ class StandaloneBroker:
             broker_port=broker_port,
             advertised_to_brokers=address,
             log_directory=ZERO_ID if self._directory is None else self._directory.id,
-            capacity_bytes=host_memory_limit_bytes() // 2,
+            memory_budget=budget,
             is_from_files=self._directory is not None,
         )
 

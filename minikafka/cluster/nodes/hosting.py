@@ -16,6 +16,7 @@ from msgspec import Struct
 
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.event_history import EventHistory
+from minikafka.broker.memory_limit import MemoryBudget
 from minikafka.broker.net.network import Network
 from minikafka.broker.services import Races
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
@@ -59,7 +60,7 @@ class BrokerEnvironment(Struct, frozen=True):
         log_directory: identifies the directory that this process has locked; ZERO_ID if none.
         log_memory_max_bytes: bounds the records in memory. None is the config if the broker has
             a `log_directory`, and otherwise keeps all records in memory.
-        capacity_bytes: default limit for a storage in memory; None for no limit.
+        memory_budget: default limit for a storage in memory; None for no limit.
         is_from_files: the storage may differ from what the broker's last process has left, so the
             broker compares its logs with other replicas. False after a fault that a test injects.
         events: the history of the cluster; None gives the broker one of its own.
@@ -79,7 +80,7 @@ class BrokerEnvironment(Struct, frozen=True):
     directory_id: uuid.UUID = ZERO_ID
     log_directory: uuid.UUID = ZERO_ID
     log_memory_max_bytes: int | None = None
-    capacity_bytes: int | None = None
+    memory_budget: MemoryBudget | None = None
     is_from_files: bool = False
     events: EventHistory | None = None
     races: Races | None = None
@@ -192,7 +193,12 @@ _CONTAINER_LIMITS = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.
 
 
 @cache
-def host_memory_limit_bytes() -> int:
+def process_memory_budget() -> MemoryBudget:
+    """Return the default room for the records of all brokers in this process."""
+    return MemoryBudget("the brokers' process", _host_memory_bytes() // 2)
+
+
+def _host_memory_bytes() -> int:
     """Return the memory of this machine, or of the container."""
     limit = physical_memory_bytes()
     for path in _CONTAINER_LIMITS:

@@ -21,7 +21,7 @@ from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.listeners.reserved_ports import ReservedPorts
-from minikafka.cluster.nodes.hosting import BrokerEnvironment, DirectoryIds, host_memory_limit_bytes
+from minikafka.cluster.nodes.hosting import BrokerEnvironment, DirectoryIds, process_memory_budget
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.nodes.waking import let_sockets_be_read
 from minikafka.core.base.addresses import ClientListener, format_host_port
@@ -88,6 +88,8 @@ class LocalHosting:
         self.time = network.time
         self._timers = MovableTimers(network.time)
         self._storages: dict[int, SavedStorage] = {}
+        self._memory_budget = process_memory_budget()
+        self._memory_budget.add(self, self._storages.values(), shares_batches=network.transport == "memory")
         self.fault_count = 0  # includes advances of the clock
         self.link_faults: dict[LinkFault, None] = {}  # those in effect, oldest first
         self._directories = DirectoryIds(seeds)
@@ -311,7 +313,8 @@ class LocalHosting:
         """
         for former in self._storages.values():
             former.clear()
-        self._storages = {broker: SavedStorage(storage, storage.logs) for broker, storage in disks.storages.items()}
+        self._storages.clear()  # the memory budget has a view of this dictionary
+        self._storages |= {broker: SavedStorage(storage, storage.logs) for broker, storage in disks.storages.items()}
         self._directories = disks.directories.copy()
         self.clock.advanced_by_ms = disks.advanced_by_ms
 
@@ -332,6 +335,7 @@ class LocalHosting:
 
     async def close(self) -> None:
         """Close the port of `open_load_balancer`, and release the reserved ports and the last sockets."""
+        self._memory_budget.remove(self)
         if self.network.links.orphans:
             self.network.links.reset_orphans()
             await let_sockets_be_read()
@@ -350,5 +354,5 @@ class LocalHosting:
             clock=self.clock,
             timers=self._timers,
             directory_id=self.directory_id(broker),
-            capacity_bytes=host_memory_limit_bytes() // 2,
+            memory_budget=self._memory_budget,
         )

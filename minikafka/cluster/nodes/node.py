@@ -336,7 +336,7 @@ class Node:
             advertised_to_brokers=None if address is None else (address[0], address[1] or reached_at),
             log_directory=environment.log_directory,
             log_memory_max_bytes=self._log_memory_max_bytes(),
-            capacity_bytes=environment.capacity_bytes,
+            memory_budget=environment.memory_budget,
             is_from_files=environment.is_from_files,
             events=environment.events,
             races=environment.races,

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_right
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Protocol, TypeAlias
 
@@ -175,6 +176,13 @@ class MemoryStorage:
         """Return the written size; see `Storage`."""
         file = self._files.get(name)
         return 0 if file is None else file.size
+
+    def sizes_of_directories(self, piece_bytes: int) -> Counter[str]:
+        """Return the size of each directory, with `piece_bytes` more for each buffer. Any thread may call this."""
+        sizes = Counter[str]()
+        for name, file in self._files.copy().items():
+            sizes[_directory(name)] += file.size + len(file.pieces) * piece_bytes
+        return sizes
 
     def durable_size(self, name: str) -> int:
         """Return how many bytes of the file would survive a power loss."""

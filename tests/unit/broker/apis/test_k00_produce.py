@@ -324,7 +324,7 @@ async def test_out_of_order_sequence_and_old_producer_epoch_are_rejected(
 async def test_produce_over_the_memory_limit_gets_policy_violation_naming_log_memory_max_bytes() -> None:
     """The client reports the message to the application, and does not send the batch again."""
     stub = await stub_with()
-    stub.memory_limit = MemoryLimit(1, MemoryStorage(), 0)
+    stub.memory_limit = MemoryLimit.of_one_broker(1, MemoryStorage(), 0)
     result = send_one(stub, good())
     assert result.error_code == ErrorCode.POLICY_VIOLATION
     assert "raise log.memory.max.bytes" in (result.error_message or "")
