@@ -13,7 +13,6 @@ from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.protocol_names import parse_api_key
 from minikafka.broker.requests.request_log import Exchange, RecordedRequest
-from minikafka.broker.requests.request_parts import can_name_topics
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.actions import translate_cluster_errors
@@ -52,9 +51,6 @@ async def add_fault(call: ApiRequest) -> dict[str, Any]:
     percent = given.pop("chance_percent")
     with translate_cluster_errors(call):
         rule = FaultRule(**given, chance=None if percent is None else percent / 100)
-    if rule.topic is not None and rule.key is not None and not can_name_topics(rule.key):
-        api = rule.key.pascal_case_name
-        raise bad_request(f"a {api} request names no topic, so this fault could never hit; leave out the topic")
     return _describe_fault(call.cluster.faults.add(rule))
 
 

@@ -88,7 +88,7 @@ def test_fault_form_warns_of_a_missing_topic_and_refuses_a_fault_that_cannot_hit
     page.fill("#fault-api", "Heartbeat")
     page.fill("#fault-topic", "orders")
     page.keyboard.press("Enter")
-    expect(page.locator("#notices")).to_contain_text("a Heartbeat request names no topic")
+    expect(page.locator("#notices")).to_contain_text("Heartbeat requests name no topic")
     expect(page.locator("#faults tr")).to_have_count(0)
 
 

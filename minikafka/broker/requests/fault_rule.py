@@ -6,12 +6,15 @@ from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass, field
 
 from minikafka.broker.requests.protocol_names import parse_api_key, parse_error_code
-from minikafka.broker.requests.request_parts import ResourceRef
+from minikafka.broker.requests.request_parts import ResourceRef, can_name
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 
 _ACTIONS = ("error", "drop", "delay", "hold", "throttle")
+_PARTS = ("topic", "partition", "group", "transactional_id")
+OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
+"""The APIs whose responses can have topics and partitions that the request does not name."""
 
 
 @with_argument_type_checks
@@ -49,7 +52,8 @@ class FaultRule:
 
     Raises:
         TypeError: an argument has the wrong type.
-        ValueError: an API or error does not exist, or an argument is out of range.
+        ValueError: an API or error does not exist, or an argument is out of range. Also if the rule could
+            never match, such as one for "Fetch" with a `group`, because a Fetch request names no group.
     """
 
     api: str | int | None = None
@@ -89,9 +93,20 @@ class FaultRule:
         if self.throttle is not None and self.after:
             raise ValueError("a throttled request always takes effect: leave out `after`")
         if self.api is not None:
-            object.__setattr__(self, "key", parse_api_key(self.api))
+            object.__setattr__(self, "key", key := parse_api_key(self.api))
+            self._check_parts(key)
         if self.error is not None:
             object.__setattr__(self, "code", parse_error_code(self.error))
+
+    def _check_parts(self, api: ApiKey) -> None:
+        for part in _PARTS:
+            if getattr(self, part) is None or (part == "partition" and api in OPEN_ENDED) or can_name(api, part):
+                continue
+            name, word = api.pascal_case_name, part.replace("_", " ")
+            raise ValueError(
+                f"{name} requests name no {word}, so this fault could never hit; leave out the {word}, "
+                "or select the requests by their client id"
+            )
 
     @property
     def names_place(self) -> bool:

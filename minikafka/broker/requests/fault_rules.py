@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from minikafka.broker.requests.fault_rule import FaultRule
+from minikafka.broker.requests.fault_rule import OPEN_ENDED, FaultRule
 from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
@@ -21,7 +21,6 @@ type RuleChange = Literal["added", "spent", "removed"]
 type RuleListener = Callable[[ActiveFault, RuleChange], None]
 
 # Requests that ask for topics or partitions without naming them all.
-_OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
 _SPENT_MAX = 10
 _ENDED_UNFIRED_MAX = 100
 
@@ -305,7 +304,7 @@ def _error_for_matching_resources(
     if matching:
         whole = len(matching) == total_count and not rule.names_place
         return InjectedError(rule, code, None if whole else matching)
-    if api not in _OPEN_ENDED or not rule.names_place:
+    if api not in OPEN_ENDED or not rule.names_place:
         return None
     # Partitions of a topic that the request names, or topics of a request for all topics.
     coarse = tuple(part for part in parts if _could_match(rule, part))

@@ -5,8 +5,8 @@ The functions read the fields of the message by their names, so they serve all A
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from functools import lru_cache
+from collections.abc import Callable, Collection, Iterator
+from functools import cache, lru_cache
 from typing import Any, NamedTuple
 from uuid import UUID
 
@@ -63,6 +63,8 @@ _OTHERS = frozenset(
         "supported_features",
     }
 )
+# Fields whose meaning depends on `resource_type` or `key_type`.
+_TYPED_NAMES = {_TOPIC: ("resource_name",), _GROUP: ("coordinator_keys",), _TRANSACTION: ("coordinator_keys",)}
 _TOPIC_RESOURCE = 2
 _GROUP_KEY = 0
 
@@ -106,17 +108,24 @@ def topics_named_in(request: Any, response: Any) -> list[str | int]:
     return [label if isinstance(label, str) else label.int for label in labels if label]
 
 
-def can_name_topics(api: ApiKey) -> bool:
-    """Return False if `resources_named_in` finds no topic in any request of an API."""
+@cache
+def can_name(api: ApiKey, field: str) -> bool:
+    """Return False if `resources_named_in` never sets a field of `ResourceRef` for the requests of an API.
+
+    >>> can_name(ApiKey.HEARTBEAT, "group"), can_name(ApiKey.HEARTBEAT, "topic")
+    (True, False)
+    """
     served = SERVED[api]
-    return any(_has_topic_field(request_class(api, version)) for version in range(served.max, served.min - 1, -1))
+    index = ResourceRef._fields.index(field)
+    indexes = (_TOPIC, _TOPIC_ID) if index == _TOPIC else (index,)
+    names = {name for name, each in (ID_FIELDS | _ID_ARRAYS).items() if each in indexes}
+    names.update(_TYPED_NAMES.get(index, ()))
+    return any(_has_field(request_class(api, version), names) for version in range(served.max, served.min - 1, -1))
 
 
-def _has_topic_field(struct: EntityClass) -> bool:
+def _has_field(struct: EntityClass, names: Collection[str]) -> bool:
     return any(
-        (ID_FIELDS | _ID_ARRAYS).get(item.name) in (_TOPIC, _TOPIC_ID)
-        or item.name == "resource_name"
-        or (item.struct is not None and item.name not in _OTHERS and _has_topic_field(item.struct))
+        item.name in names or (item.struct is not None and item.name not in _OTHERS and _has_field(item.struct, names))
         for item in schema_fields(struct)
     )
 

@@ -39,6 +39,11 @@ def test_fault_rule_accepts_every_spelling_of_an_error_name(error: str | int) ->
         ({"drop": True, "partition": -1}, "partition must be a whole number"),
         ({"drop": True, "chance": 2}, "chance must be above 0"),
         ({"throttle": 1.0, "after": True}, "always takes effect"),
+        ({"api": "Heartbeat", "drop": True, "topic": "t"}, "Heartbeat requests name no topic"),
+        ({"api": "CreateTopics", "drop": True, "group": "g"}, "CreateTopics requests name no group"),
+        ({"api": "Fetch", "drop": True, "group": "g"}, "Fetch requests name no group"),
+        ({"api": "JoinGroup", "drop": True, "partition": 0}, "JoinGroup requests name no partition"),
+        ({"api": "OffsetCommit", "drop": True, "transactional_id": "x"}, "name no transactional id"),
     ],
 )
 def test_invalid_fault_rule_is_rejected_with_a_helpful_message(arguments: dict[str, Any], message: str) -> None:
