@@ -157,7 +157,7 @@ def _is_event_with_kind(value: object) -> bool:
 
 def _event_row(kind: str, event: type[events.Event]) -> tuple[str, str, str]:
     properties = [name for name, member in vars(event).items() if isinstance(member, property)]
-    own = [name for name in (*event.__struct_fields__, *properties) if not hasattr(events.Event, name)]
+    own = [name for name in (*event.__struct_fields__, *properties) if not hasattr(events.NodeEvent, name)]
     return kind, (event.__doc__ or "").partition("\n")[0], ", ".join(f"`{name}`" for name in own)
 
 

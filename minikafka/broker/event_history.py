@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from minikafka.broker.leader_watch import LeaderWatch
 from minikafka.core.base.event_reasons import ControllerReason
-from minikafka.core.base.events import ControllerChanged, Event
+from minikafka.core.base.events import ControllerChanged, Event, NodeEvent
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
 
@@ -63,6 +63,7 @@ class EventHistory:
         dropped: how many older events did not fit.
         start_ms: the time from which text counts its seconds; None until there is an event.
         controller: the latest change of the controller.
+        controller_ids: the dedicated controllers, so that no sentence calls them brokers.
         listeners: each gets the events of one cause as soon as they are recorded.
         leaders: follows the leaders of partitions, and adds the events of lost records.
         expects_failures: if True, everything but routine events is logged at INFO.
@@ -75,6 +76,7 @@ class EventHistory:
         self.dropped = 0
         self.start_ms: int | None = None
         self.controller: ControllerChanged | None = None
+        self.controller_ids: tuple[BrokerId, ...] = ()
         self.listeners: list[Callable[[Sequence[Event]], None]] = []
         self.expects_failures = False
         self.is_quiet = False
@@ -90,6 +92,8 @@ class EventHistory:
             return
         time_ms = self._wall_ms()
         timed = [replace(event, time_ms=time_ms) for event in events]
+        if ids := self.controller_ids:
+            timed = [replace(event, controllers=ids) if isinstance(event, NodeEvent) else event for event in timed]
         if self.start_ms is None:
             self.start_ms = time_ms
         for event in timed:

@@ -10,9 +10,9 @@ from msgspec import to_builtins
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.overview import overview
+from minikafka.core.base.words import name_controllers
 from minikafka.core.metadata.image_parts import TopicImage
 from minikafka.core.metadata.names import is_internal_topic
-from minikafka.http.history_events import name_controllers
 
 
 class ClusterState(NamedTuple):

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Any
 
@@ -15,7 +14,7 @@ from minikafka.cluster.overview import broker_condition, overview
 from minikafka.cluster.views.fault_events import FaultInjected, RuleFired
 from minikafka.core.base import events
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import escape_control_characters
+from minikafka.core.base.words import escape_control_characters, name_controllers
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_events import describe_new_partition
 from minikafka.http.changes import Event
@@ -27,7 +26,6 @@ _INJECTION = "injection"
 """The kind for all other faults outside the network, because `fault` has always meant a network fault."""
 _ORDER = {"leader": 0, "replicas": 1, "isr": 2}
 """The order of the events for one change of a partition."""
-_NODES = re.compile(r"\bbroker(s?) ((?:\d+, )*\d+(?: and \d+)?)")
 
 
 class HistoryTranslator:
@@ -45,8 +43,6 @@ class HistoryTranslator:
         """Yield the events for listeners, each with the time, the reason and a sentence."""
         for kind, data in self._kinds_and_data(event):
             fields = {"time_ms": event.time_ms, "reason": event.reason, "text": str(event), **data}
-            if isinstance(event, FaultInjected | events.BrokerChanged | events.ControllerChanged):
-                fields["text"] = name_controllers(fields["text"], self._brokers.controller_ids)
             yield Event(kind, fields)
 
     def _kinds_and_data(self, event: events.Event) -> Iterator[tuple[str, dict[str, Any]]]:
@@ -77,9 +73,10 @@ class HistoryTranslator:
             return
         fields = to_builtins(fault)
         fields.pop("config", None)  # the values may be passwords
+        text = name_controllers(str(fault), event.controllers)
         yield (
             event.kind if isinstance(fault, faults.LinkFault) else _INJECTION,
-            {**fields, "name": fault.name, "text": str(fault), "victim": event.broker, "roles": event.roles},
+            {**fields, "name": fault.name, "text": text, "victim": event.broker, "roles": event.roles},
         )
 
     def _broker_change(
@@ -89,22 +86,6 @@ class HistoryTranslator:
         if self._broker_states.get(broker) != (condition, fenced):
             self._broker_states[broker] = (condition, fenced)
             yield "broker", {"id": broker, "state": condition, "fenced": fenced}
-
-
-def name_controllers(text: str, controller_ids: Collection[int]) -> str:
-    """Correct a sentence that calls every node a broker.
-
-    >>> name_controllers("broker 4 was cut off from brokers 1 and 5; it was the controller", [4, 5])
-    'controller 4 was cut off from nodes 1 and 5; it was the active controller'
-    """
-
-    def name(match: re.Match[str]) -> str:
-        roles = {int(node) in controller_ids for node in re.findall(r"\d+", match[2])}
-        return f"{'node' if len(roles) > 1 else 'controller' if True in roles else 'broker'}{match[1]} {match[2]}"
-
-    if not controller_ids:
-        return text
-    return re.sub(r"(was|became|no longer) the controller", r"\1 the active controller", _NODES.sub(name, text))
 
 
 def without_text(event: events.PartitionEvent) -> Iterator[Event]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka import faults
-from minikafka.core.base.events import Event
+from minikafka.core.base.events import Event, NodeEvent
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, format_list
 from minikafka.core.metadata.names import is_internal_topic
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 _NAMED_MAX = 3
 
 
-class FaultInjected(Event, frozen=True, kw_only=True):
+class FaultInjected(NodeEvent, frozen=True, kw_only=True):
     """A fault or its repair. `reason` is the name of its method, and `broker` is its victim.
 
     Attributes:

@@ -21,6 +21,7 @@ from minikafka.core.base.words import (
     format_list,
     format_member,
     format_offsets,
+    name_controllers,
 )
 
 
@@ -73,7 +74,20 @@ class Event(Struct, frozen=True, kw_only=True):
 # --- brokers ---------------------------------------------------------------------------------
 
 
-class BrokerChanged(Event, frozen=True, kw_only=True):
+class NodeEvent(Event, frozen=True, kw_only=True):
+    """An event whose `broker` can be a dedicated controller.
+
+    Attributes:
+        controllers: the ids of the cluster's dedicated controllers, which a sentence must not call brokers.
+    """
+
+    controllers: tuple[BrokerId, ...] = ()
+
+    def __str__(self) -> str:
+        return name_controllers(super().__str__(), self.controllers)
+
+
+class BrokerChanged(NodeEvent, frozen=True, kw_only=True):
     """A broker registered, was fenced or unfenced, or has shut down.
 
     Attributes:
@@ -95,7 +109,7 @@ class BrokerChanged(Event, frozen=True, kw_only=True):
         return f"broker {self.broker} {reasons.describe_broker_change(self.reason, self.silence_ms)}"
 
 
-class ControllerChanged(Event, frozen=True, kw_only=True):
+class ControllerChanged(NodeEvent, frozen=True, kw_only=True):
     """`broker` became the controller; None if the controller gave up its role.
 
     Attributes:

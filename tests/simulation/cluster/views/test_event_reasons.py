@@ -208,3 +208,16 @@ def test_manual_lists_every_reason():
     for kind, words in REASONS.items():
         section = " ".join(row for row in rows if row.startswith("|") and f"`{kind}`" in row.split("|")[1])
         assert [word for word in words if f"`{word}`" not in section] == [], kind
+
+
+@sim.test(seeds=1, controllers=1)
+async def test_sentences_do_not_call_a_dedicated_controller_a_broker(s):
+    s.cluster.events.clear()
+    s.broker(4).crash()
+    await s.cluster.restart(4)
+    await s.wait_until(lambda: s.cluster.controller() == 4)
+    assert sentences(s)[:2] == [
+        "controller 4 was killed; it was the active controller",
+        "controller 4 is no longer the active controller: it is down",
+    ]
+    assert "broker 4" not in s.cluster.summary()
