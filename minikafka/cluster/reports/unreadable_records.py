@@ -19,7 +19,9 @@ _READ_BYTES = 1 << 20
 _NAMED_MAX = 3
 _ABORTED = "aborted"
 _OPEN = "in an open transaction"
+_HELD = "in a committed transaction whose marker is held up"
 _BEHIND = "behind an open transaction"
+_BEHIND_HELD = "behind a transaction whose marker is held up"
 _UNREPLICATED = "above the high watermark"
 
 
@@ -54,7 +56,7 @@ class UnreadableRecords:
         names = f" ({format_list(sorted(self.transactions)[:_NAMED_MAX])})" if self.transactions else ""
         parts = [
             f"{'' if self.is_exact else 'at least '}{self.counts[why]:,} {why}{names if why == _OPEN else ''}"
-            for why in (_ABORTED, _OPEN, _BEHIND, _UNREPLICATED)
+            for why in (_ABORTED, _OPEN, _HELD, _BEHIND, _BEHIND_HELD, _UNREPLICATED)
             if self.counts[why]
         ]
         text = f", plus {format_list(parts)}" if parts else ""
@@ -90,11 +92,12 @@ class UnreadableCounter:
         open_ids: set[ProducerId] = set()
         for batches in self._read(log, committed.stable_end, committed.end, found):
             live = committed.without_aborted(batches, batches[0].base_offset)
-            undecided = [batch for batch in live if _is_in_open_transaction(committed, log, batch)]
-            open_ids.update(batch.producer_id for batch in undecided)
             found.counts[_ABORTED] += _count_records(batches) - _count_records(live)
-            found.counts[_OPEN] += _count_records(undecided)
-            found.counts[_BEHIND] += _count_records(live) - _count_records(undecided)
+            for batch in live:
+                why = _why_unstable(committed, log, batch)
+                found.counts[why] += _count_records([batch])
+                if why == _OPEN:
+                    open_ids.add(batch.producer_id)
         found.transactions = self._transactional_ids(open_ids)
         if log.producers.transactions.aborted or committed.outcomes:
             for batches in self._read(log, committed.start, committed.stable_end, found):
@@ -128,10 +131,15 @@ class UnreadableCounter:
         }
 
 
-def _is_in_open_transaction(committed: CommittedLog, log: PartitionLog, batch: Batch) -> bool:
-    entry = log.producers.entries.get(batch.producer_id) if batch.is_transactional else None
-    first = None if entry is None else entry.transaction_start
-    return first is not None and first <= batch.base_offset and first not in committed.outcomes
+def _why_unstable(committed: CommittedLog, log: PartitionLog, batch: Batch) -> str:
+    if batch.is_transactional:
+        if outcome := committed.held_outcome(batch.producer_id, batch.base_offset):
+            return _HELD if outcome.committed else _ABORTED
+        entry = log.producers.entries.get(batch.producer_id)
+        first = None if entry is None else entry.transaction_start
+        if first is not None and first <= batch.base_offset and first not in committed.outcomes:
+            return _OPEN
+    return _BEHIND_HELD if committed.stable_end in committed.held else _BEHIND
 
 
 def _count_records(batches: Sequence[Batch]) -> int:

@@ -91,7 +91,7 @@ class GroupSteps:
             yield f"the cluster has no history of what it has sent to group {name} at this offset"
         if match.loss is not None and offset < match.loss[1].commits.get(name, 0):
             yield f"group {name} had committed it before it was lost"
-        if state not in ("readable", "hidden", "open"):
+        if state not in ("readable", "hidden", "held", "open"):
             return
         committed = None if group is None else group.committed.get(match.partition)
         if missed := _range_with(match, misses.certain):

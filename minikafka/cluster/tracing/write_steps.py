@@ -17,8 +17,10 @@ if TYPE_CHECKING:
     from minikafka.cluster.brokers import Brokers
     from minikafka.cluster.duplicates.write_index import WriteIndex
     from minikafka.cluster.tracing.search import Match
+    from minikafka.cluster.views.replica_reading import CommittedLog
+    from minikafka.core.log.partition_log import PartitionLog
 
-State: TypeAlias = Literal["readable", "lost", "gone", "unknown", "unreplicated", "open", "aborted", "hidden"]
+State: TypeAlias = Literal["readable", "lost", "gone", "unknown", "unreplicated", "open", "aborted", "hidden", "held"]
 
 _STATES: Mapping[State, str] = {
     "gone": "no longer in the log, because it was deleted or truncated during the search",
@@ -27,6 +29,7 @@ _STATES: Mapping[State, str] = {
     "open": "its transaction is open, so a consumer with read_committed does not get it yet",
     "aborted": "its transaction was aborted, so a consumer with read_committed does not get it",
     "hidden": "an earlier transaction is open, so a consumer with read_committed does not get it yet",
+    "held": "a transaction's marker is held up, so a consumer with read_committed does not get it yet",
 }
 _RETRIES_MAX = 3
 
@@ -45,21 +48,29 @@ def state_of(brokers: Brokers, match: Match) -> State:
         return "gone"
     if offset >= committed.end:
         return "unreplicated"
-    if match.producer_id is not None:
+    return _state_of_replicated(committed, log, match.producer_id, offset)
+
+
+def _state_of_replicated(committed: CommittedLog, log: PartitionLog, producer_id: int | None, offset: int) -> State:
+    if producer_id is not None:
         if not committed.without_aborted(committed.read(offset, 1, "read_uncommitted")[:1], offset):
             return "aborted"
-        entry, markers = log.producers.entries.get(match.producer_id), log.producers.transactions.unreplicated
+        if outcome := committed.held_outcome(producer_id, offset):
+            return "held" if outcome.committed else "aborted"
+        entry, markers = log.producers.entries.get(producer_id), log.producers.transactions.unreplicated
         start = None if entry is None else entry.transaction_start
         undecided = [
             first for first, marker in markers.items() if first <= offset < marker and first not in committed.outcomes
         ]
         if (start is not None and start <= offset and start not in committed.outcomes) or any(
-            committed.read(first, 1, "read_uncommitted")[0].producer_id == match.producer_id
+            committed.read(first, 1, "read_uncommitted")[0].producer_id == producer_id
             for first in undecided
             if first >= committed.start
         ):
             return "open"
-    return "readable" if offset < committed.stable_end else "hidden"
+    if offset < committed.stable_end:
+        return "readable"
+    return "held" if committed.stable_end in committed.held else "hidden"
 
 
 def write_steps(ledger: WriteLedger, writes: WriteIndex, match: Match, state: State) -> Story:
@@ -76,7 +87,7 @@ def write_steps(ledger: WriteLedger, writes: WriteIndex, match: Match, state: St
             (each.stored_ms / 1000, f"its idempotent retry was not stored again; {_describe_response(ledger, each)}")
             for each in retries[-_RETRIES_MAX:]
         ]
-    if match.producer_id is not None and state in ("readable", "hidden"):
+    if match.producer_id is not None and state in ("readable", "hidden", "held"):
         story.append((None, "its transaction was committed"))
     if match.loss is not None:
         event = match.loss[0].event

@@ -80,8 +80,10 @@ class CommittedLogs:
         end = self.view.committed_end(log)
         found = decided.outcomes(log, end, self._shown.get(key, {}))
         self._shown[key] = outcomes = {first: outcome for first, outcome in found.items() if outcome is not None}
-        stable_end = min([end, *(first for first in found if first not in outcomes)])
-        return CommittedLog(log, log.log_start_offset, end, max(stable_end, log.last_stable_offset), outcomes)
+        unfinished = found.keys() - outcomes.keys()
+        stable_end = max(min([end, *unfinished]), log.last_stable_offset)
+        held = decided.held_outcomes(log, unfinished)
+        return CommittedLog(log, log.log_start_offset, end, stable_end, outcomes, held)
 
     def keep_decided_transactions_visible(self) -> None:
         """Call this before a fault, so that the view does not depend on a race with the markers."""

@@ -6,7 +6,7 @@ follow, and only they move the last stable offset.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import NamedTuple
 
@@ -64,6 +64,16 @@ class DecidedTransactions:
                 is_held = is_stalled or self._holds_back_markers(coordinator, log.partition)
                 outcomes[start] = None if is_held and start not in shown else Outcome(producer_id, committed)
         return outcomes
+
+    def held_outcomes(self, log: PartitionLog, firsts: Collection[Offset]) -> dict[Offset, Outcome]:
+        """Return the transactions among those with these first offsets that have ended, and only lack their marker."""
+        markers = log.producers.transactions.unreplicated
+        held = {first: _outcome_of_marker(log, markers[first]) for first in firsts if first in markers}
+        for producer_id, entry in log.producers.entries.items():
+            start = entry.transaction_start
+            if start is not None and start in firsts and (found := self._decisions.get((log.partition, producer_id))):
+                held[start] = Outcome(producer_id, committed=found[1])
+        return {first: outcome for first, outcome in held.items() if outcome is not None}
 
     def _holds_back_markers(self, coordinator: int, partition: TopicPartition) -> bool:
         if self._view.nodes[coordinator].config.transaction_marker_delay_ms:

@@ -25,6 +25,7 @@ class CommittedLog(NamedTuple):
         end: the high watermark, including what former leaders have committed.
         stable_end: the last stable offset, once the markers of `outcomes` have arrived.
         outcomes: the transactions whose markers the leader has not committed yet, by first offset.
+        held: the transactions that have ended, but whose markers a fault or a config holds up, by first offset.
     """
 
     log: PartitionLog | None
@@ -32,6 +33,7 @@ class CommittedLog(NamedTuple):
     end: Offset = 0
     stable_end: Offset = 0
     outcomes: Mapping[Offset, Outcome] = {}
+    held: Mapping[Offset, Outcome] = {}
 
     def read(self, offset: Offset, max_bytes: int, isolation: Isolation) -> Sequence[Batch]:
         """Return at least one batch, if there is one. Markers and aborted records are included."""
@@ -39,6 +41,14 @@ class CommittedLog(NamedTuple):
         if self.log is None or offset >= end:
             return ()
         return self.log.read(offset, max_bytes, end, at_least_one=True).batches
+
+    def held_outcome(self, producer_id: int, offset: Offset) -> Outcome | None:
+        """Return the end of a record's transaction, if that transaction is in `held`."""
+        markers = {} if self.log is None else self.log.producers.transactions.unreplicated
+        for first, outcome in self.held.items():
+            if outcome.producer_id == producer_id and first <= offset < markers.get(first, offset + 1):
+                return outcome
+        return None
 
     def without_aborted(self, batches: Sequence[Batch], offset: Offset) -> Sequence[Batch]:
         """Return the batches of a read at `offset` that belong to no aborted transaction."""

@@ -51,6 +51,24 @@ async def test_summary_accounts_for_every_record_in_the_log(s):
         await producer.client.close()
 
 
+@sim.test(seeds=1, topics={"orders": 1}, config=CONFIG | {"transaction.marker.delay.ms": 5_000})
+async def test_transaction_that_has_ended_is_not_called_open_while_its_marker_is_delayed(s):
+    committing = await begin_transaction(s, "done", 2)
+    aborting = await begin_transaction(s, "failed", 3)
+    await s.cluster.produce("orders", b"behind")
+    await committing.commit_transaction()
+    await aborting.abort_transaction()
+    assert line(s, "orders-0").endswith(
+        "0 records, plus 3 aborted, 2 in a committed transaction whose marker is held up "
+        "and 1 behind a transaction whose marker is held up"
+    )
+    trace = s.cluster.trace("x")
+    assert "its transaction was committed" in trace
+    assert "marker is held up" in trace
+    for producer in (committing, aborting):
+        await producer.client.close()
+
+
 @simulated
 async def test_count_of_a_large_backlog_is_marked_as_a_lower_bound(s):
     s.cluster.isolate(s.cluster.leader("orders", 0))
