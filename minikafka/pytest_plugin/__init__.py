@@ -4,8 +4,7 @@ If minikafka is installed, every pytest run imports this package. So it imports 
 has to see: the hooks below, `fixtures.py`, `verdicts.py`, and `options.py` with `names.py`. The first test that
 needs a cluster imports the rest, beginning with `cluster_per_test.py` or `shared_cluster.py`.
 
-The plugin uses only what pytest 6.2 and pluggy 0.12 have: no `StashKey`, and no hook with
-`wrapper=True`.
+The plugin uses only what pytest 7.3.2 and pluggy 0.12 have, so no hook has `wrapper=True`.
 
 Where to find the code
 ----------------------

@@ -14,30 +14,22 @@ from minikafka.unpatched.modules import new_instance_of_c_module
 _TIME = new_instance_of_c_module("time")
 
 monotonic_s: Callable[[], float] = _TIME.perf_counter
-"""Returns the seconds of a monotonic clock. It is not `monotonic`, which time-machine 2 turns into the wall clock."""
+"""Returns the seconds of a monotonic clock."""
 
 thread_time_s: Callable[[], float] = _TIME.thread_time
 """Returns the processor time of the calling thread."""
-
-
-def is_monotonic_clock_travelling() -> bool:
-    """Return True during a travel of time-machine 2, which also moves or stops `time.monotonic`."""
-    # Built-in functions are equal if they have the same C function.
-    return _TIME.monotonic == _TIME.time and bool(getattr(sys.modules.get("time_machine"), "coordinates_stack", None))
 
 
 def wall_ns() -> int:
     """Return the machine's nanoseconds since 1970. A simulation replaces this function in its own thread.
 
     Another thread can start or end a travel during any call of a Python function. So this function
-    avoids time-machine's `escape_hatch`, which in version 2 crashes the process after the end.
+    does not first ask time-machine whether it is travelling.
     """
     originals = sys.modules.get("_time_machine")
     if originals is not None:
-        is_version_2 = hasattr(originals, "original_monotonic")
-        if not is_version_2 or _TIME.monotonic == _TIME.time:
-            try:
-                return int(originals.original_time_ns())
-            except AttributeError, ValueError:  # it is being imported, or is not travelling
-                pass
+        try:
+            return int(originals.original_time_ns())
+        except AttributeError, ValueError:  # it is being imported, or is not travelling
+            pass
     return int(_TIME.time_ns())

@@ -27,8 +27,7 @@ def fresh_seed() -> str:
 
 def is_monotonic_clock_patched() -> bool:
     """Return True while a test replaces the function from which asyncio reads the time."""
-    is_replaced = type(time.monotonic) is not BuiltinFunctionType  # noqa: TID251 - not called
-    return is_replaced or clocks.is_monotonic_clock_travelling()
+    return type(time.monotonic) is not BuiltinFunctionType  # noqa: TID251 - not called
 
 
 def wall_ms() -> int:

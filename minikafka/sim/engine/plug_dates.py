@@ -16,15 +16,13 @@ from types import BuiltinFunctionType
 from typing import TYPE_CHECKING, Any
 
 from minikafka.unpatched.clocks import wall_ns as machine_wall_ns
-from minikafka.unpatched.modules import keep_modules, new_instance_of_c_module, refuse_import_in_this_thread
+from minikafka.unpatched.modules import new_instance_of_c_module, refuse_import_in_this_thread
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.loop import SimLoop
     from minikafka.sim.engine.plugs import Patches
 
 _TIME = new_instance_of_c_module("time")
-_TIMING_REAL_WAITS = ("threading", "queue")
-"""With time-machine 2, their `time.monotonic` reads the wall clock. A virtual one would never end their waits."""
 
 
 def patch_dates(loop: SimLoop, patches: Patches) -> None:
@@ -34,9 +32,6 @@ def patch_dates(loop: SimLoop, patches: Patches) -> None:
         outer = _current_traveller(time_machine)
         travel = time_machine.travel(_TIME.time())
         traveller = travel.start()
-    if hasattr(sys.modules.get("_time_machine"), "patch_if_needed"):
-        # Before 2.18, each clock imports time-machine even after the travel, and a second copy crashes the process.
-        keep_modules("time_machine", "_time_machine")
 
     def read_former_clock_ns() -> int:
         return machine_wall_ns() if outer is None else int(outer.time_ns())
@@ -47,8 +42,6 @@ def patch_dates(loop: SimLoop, patches: Patches) -> None:
         caller = sys._getframe(1)
         while caller.f_globals is vars(time_machine) and caller.f_back is not None:
             caller = caller.f_back
-        if caller.f_globals.get("__name__") in _TIMING_REAL_WAITS:
-            return read_former_clock_ns()
         patches.raise_if_frame_forbidden("the wall clock", caller)
         return loop.wall_ns()
 
@@ -62,8 +55,7 @@ def patch_dates(loop: SimLoop, patches: Patches) -> None:
 
 def _current_traveller(time_machine: Any) -> Any:
     """Return the travel of the application that is in effect, or None."""
-    # time-machine 3.0 has renamed the list.
-    stack = getattr(time_machine, "traveller_stack", None) or getattr(time_machine, "coordinates_stack", None)
+    stack = time_machine.traveller_stack
     return stack[-1] if stack else None
 
 

@@ -89,8 +89,6 @@ def test_hash_is_the_same_alone_and_beside_a_real_cluster(surroundings, caplog):
 
 
 def test_real_cluster_fails_over_during_and_after_a_run():
-    """With time-machine 2, a run makes `time.monotonic` jump ahead and back."""
-
     def fail_over():
         first = cluster.leader("orders", 0)
         cluster.crash(first)

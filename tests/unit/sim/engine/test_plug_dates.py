@@ -70,7 +70,6 @@ def test_travel_around_a_run_continues_after_it():
 
 
 def test_run_inside_a_travel_has_its_own_wall_clock_and_its_own_monotonic_clock():
-    """time-machine 2 gives both the same C function."""
     with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)):
         clocks = at_noon(lambda: [time.time(), time.time_ns() / 1e9, time.monotonic(), time.monotonic_ns() / 1e9])
     assert list(map(int, clocks)) == [NOON.timestamp(), NOON.timestamp(), 12 * 3600, 12 * 3600]
