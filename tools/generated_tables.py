@@ -59,21 +59,29 @@ def test_stopped_follower_leaves_the_isr(kafka):
     assert (event.reason, event.broker) == ("shutdown", follower)
 ```
 
-Every event also has a `time_ms` on the cluster's clock, and the attributes `broker`, `topic`, `partition` and `group`, which are None if they do not apply.
-`str(event)` describes it in one sentence.
+The test gets a cluster from [the fixture `kafka`](fixtures.md), and selects events with [`events.filter`](cluster.md#eventsfilter).
+
+Every event also has the attributes `broker`, `topic`, `partition` and `group`, which are None if they do not apply. Its `time_ms` is in milliseconds since 1970, on the brokers' clock, which
+[a test can advance](cluster.md#clockadvance). `str(event)` describes the event in one sentence.
 
 ## Kinds
 
-Some kinds have two rows, which you can tell apart by [their reasons](#reasons). [The last section](#attributes) explains the attributes that are not obvious.
+Each [fault that you inject](faults.md) causes an event, and so does its repair. `network.partition` gives the kind `partition`, and `network.heal` gives the kind `heal`. Every other method gives the kind `fault`.
+For example, `kafka.crash(2)` causes an event with the kind `fault` and the reason `crash`.
+
+Even a healthy Kafka cluster can send an outdated response just after a change. [`races=True`](../guides/troubleshooting.md#a-test-is-flaky-on-apache-kafka) makes minikafka do that on purpose,
+and each such response causes a `race` event.
+
+The kinds `order`, `replicas` and `expiry` have two rows each, and each of these rows names its reason. [The last section](#attributes) explains the attributes that are not obvious.
 
 {kinds}
 ## Reasons
 
-The reason of a `fault`, `partition` or `heal` event is the name of [the fault's method](faults.md), such as `crash`. A `FaultRule` causes one `fault` event with the reason `rule`, when it hits its
-first request.
+The reason of a `fault`, `partition` or `heal` event is the name of [the fault's method](faults.md), such as `crash`. A [`FaultRule`](cluster.md#faults-of-single-requests), which fails or delays
+the requests of clients, causes only one event, when it first affects a request. That event has the kind `fault` and the reason `rule`.
 
-The table lists the reasons of the other kinds. The words in parentheses are from the event's sentence, with example numbers. The reason `restore` means that you have restored a snapshot, and
-those of `race` name [the race](../guides/troubleshooting.md#a-test-is-flaky-on-apache-kafka) that a client has lost.
+The table lists the reasons of the other kinds. The numbers in its explanations are examples. In every kind, the reason `restore` means that you have returned the cluster to an earlier state with
+[`restore`](cluster.md#restore).
 
 {reasons}
 ## Attributes
@@ -101,7 +109,6 @@ Each metric has the labels that apply to it: `broker`, `topic`, `partition`, `gr
 
 _WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
     "broker": lambda reason: event_reasons.describe_broker_change(reason, 9_000),
-    "controller": event_reasons.describe_controller_cause,
     "isr": lambda reason: event_reasons.describe_isr_cause(reason, 9_000),
     "leader": event_reasons.describe_election,
     "loss": lambda reason: event_reasons.describe_loss_cause(reason, 2, 1, 3),
@@ -113,6 +120,28 @@ _WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
     "transaction": lambda reason: event_reasons.describe_abort_cause(reason, 60_000),
 }
 """The history has no words of its own for the reasons of the other kinds."""
+
+_EXPLANATIONS: Mapping[tuple[str, str], str] = {
+    ("controller", "start"): "the cluster elected its first controller",
+    ("controller", "timeout"): "the voters lost contact with the former controller, and elected another",
+    ("controller", "resignation"): "the former controller resigned, and the voters elected another",
+    ("controller", "shutdown"): "the controller gave up its role because it is shutting down",
+    ("controller", "stopped"): "the controller is down",
+    ("controller", "quorum"): "the controller gave up its role because it lost its majority",
+    ("leader", "offline"): "the partition has no leader, whatever the cause",
+    ("leader", "epoch"): "the same broker remains the leader, in a new leader epoch",
+    ("loss", "failover"): "the former leader accepted the records with acks=1, and the new leader lacks them",
+    ("loss", "unflushed"): "broker 2 lost power before it had flushed the records, and then became the leader",
+    ("loss", "returned"): "the lost records are back, because the new leader has them",
+    ("order", "overtaken"): "later records were stored before a refused batch",
+    ("order", "partitions"): "a topic got more partitions",
+    ("commit", "backwards"): "the new offset is lower than the former one",
+    ("race", "metadata"): "the client saw outdated metadata after an admin request",
+    ("race", "replication"): "the client saw an outdated end offset after a write with acks=1",
+    ("race", "transaction"): "the client saw outdated offsets after the commit of a transaction",
+    ("race", "coordinator"): "the client got NOT_COORDINATOR from the coordinator that it had just found",
+}
+"""By kind and reason. These replace words that are missing, or that are clear only within the event's sentence."""
 
 
 def faults_page() -> str:
@@ -163,6 +192,7 @@ def _event_row(kind: str, event: type[events.Event]) -> tuple[str, str, str]:
 
 def _describe_reason(kind: str, reason: str) -> str:
     words = _WORDS_FOR_REASON[kind](reason) if kind in _WORDS_FOR_REASON else ""
+    words = _EXPLANATIONS.get((kind, reason), words)
     return f"`{reason}` ({words})" if words not in ("", reason) else f"`{reason}`"
 
 

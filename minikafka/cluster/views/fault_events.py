@@ -19,14 +19,18 @@ _NAMED_MAX = 3
 
 
 class FaultInjected(NodeEvent, frozen=True, kw_only=True):
-    """A fault or its repair. `reason` is the name of its method, and `broker` is its victim.
+    """A fault was injected or repaired. `reason` is the name of the method that did it.
 
     Attributes:
-        fault: the value that `on_fault` gets.
-        was_controller: the victim was the controller.
+        broker: the victim, which is the broker that the fault affects. It is None if the fault does not
+            single out one broker.
+        fault: an object of `minikafka.faults`, with the arguments of the fault. The callbacks in
+            `cluster.on_fault` get the same object.
+        was_controller: True if the victim was the controller.
         led: the partitions that the victim led, without those of internal topics.
         groups: the groups with members that the victim coordinated.
         transactional_ids: the transactional ids that the victim coordinated.
+        roles: a text that names these roles of the victim, such as "the controller".
     """
 
     fault: faults.Fault

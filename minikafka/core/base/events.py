@@ -91,8 +91,8 @@ class BrokerChanged(NodeEvent, frozen=True, kw_only=True):
     """A broker registered, was fenced or unfenced, or has shut down.
 
     Attributes:
-        fenced: None if the broker is not registered.
-        silence_ms: for the reason "heartbeat", the time for which the controller got none.
+        fenced: True if the broker is now fenced, False if it is not, and None if it is not registered.
+        silence_ms: for the reason "heartbeat", how long the controller has received no heartbeat.
     """
 
     _kind = "broker"
@@ -110,9 +110,10 @@ class BrokerChanged(NodeEvent, frozen=True, kw_only=True):
 
 
 class ControllerChanged(NodeEvent, frozen=True, kw_only=True):
-    """`broker` became the controller; None if the controller gave up its role.
+    """A new controller was elected, or the controller lost its role.
 
     Attributes:
+        broker: the new controller. It is None if the controller has lost its role, and has no successor yet.
         previous: the former controller; None if there was none.
         epoch: the epoch of the metadata quorum.
     """
@@ -146,7 +147,7 @@ class TopicEvent(Event, frozen=True, kw_only=True):
 
 
 class TopicAdded(TopicEvent, frozen=True, kw_only=True):
-    """A topic was created."""
+    """A topic was created. `partitions` is its number of partitions."""
 
     _kind = "topic_created"
     partitions: int
@@ -165,11 +166,11 @@ class TopicDeleted(TopicEvent, frozen=True, kw_only=True):
 
 
 class PartitionsAdded(Event, frozen=True, kw_only=True):
-    """A topic got more partitions, so that a key can move to another one.
+    """A topic got more partitions (reason "partitions"). New records of a key may now go to a different partition.
 
     Attributes:
         partitions: the new number of partitions.
-        previous: the former number.
+        previous: the former number of partitions.
     """
 
     _kind = "order"
@@ -205,7 +206,7 @@ class PartitionEvent(Event, frozen=True, kw_only=True):
 
 
 class PartitionAdded(PartitionEvent, frozen=True, kw_only=True):
-    """A partition was created, with `broker` as its leader."""
+    """A partition was created (reason "created"). `broker` and `leader` both name its first leader."""
 
     _kind = "replicas"
     reason: reasons.ReplicasReason
@@ -235,7 +236,7 @@ class PartitionAdded(PartitionEvent, frozen=True, kw_only=True):
 
 
 class ReplicasChanged(PartitionEvent, frozen=True, kw_only=True):
-    """A reassignment changed the replicas of a partition, or their order."""
+    """The replicas of a partition, or their order, changed (reason "reassignment" or "restore")."""
 
     _kind = "replicas"
     reason: reasons.ReplicasReason
@@ -252,12 +253,16 @@ class ReplicasChanged(PartitionEvent, frozen=True, kw_only=True):
 
 
 class IsrChanged(PartitionEvent, frozen=True, kw_only=True):
-    """Replicas left or joined the ISR. `broker` is the first that left, or else that joined.
+    """Replicas left or joined the ISR.
 
     Attributes:
-        isr: the new ISR, in ascending order, like `previous`.
+        left: the replicas that left the ISR.
+        joined: the replicas that joined the ISR.
+        broker: the lowest id in `left`. If no replica has left, it is the lowest id in `joined`.
+        isr: the new ISR, in ascending order.
+        previous: the former ISR, in ascending order.
         leader: the leader after the change; None if there is none.
-        silence_ms: for the reason "heartbeat", the time for which the controller got none.
+        silence_ms: for the reason "heartbeat", how long the controller has received no heartbeat.
     """
 
     _kind = "isr"
@@ -310,15 +315,19 @@ class IsrChanged(PartitionEvent, frozen=True, kw_only=True):
 
 
 class LeaderChanged(PartitionEvent, frozen=True, kw_only=True):
-    """`broker` became the leader of a partition; None if the partition is offline.
+    """A partition got a new leader or leader epoch, or it went offline (reason "offline").
 
     Attributes:
+        broker: the new leader. It is None if the partition is offline. `leader` has the same value.
         previous: the former leader; None if there was none.
         isr: the ISR after the change, in ascending order.
-        waits_for: the replicas that the controller elects as soon as one of them returns.
-        was_last_leader: the new leader returned without a clean shutdown, and no other replica had
-            all records. Kafka elects it whatever the configs, and counts the election as unclean.
-        has_new_epoch: False if the partition stays offline, and only `waits_for` has changed.
+        waits_for: the replicas that an offline partition is waiting for. The controller elects the first
+            one that returns. If the partition is offline and this is empty, only an unclean election can help.
+        was_last_leader: True if the controller has elected the partition's last leader again, although that
+            broker had not shut down cleanly. Kafka does this if no other replica is known to have all
+            records, even if unclean elections are disabled. The reason is then "unclean".
+        has_new_epoch: True if the leader epoch has changed, as it does in most of these events. If it is
+            False, the event only reports a new `waits_for` for a partition that was already offline.
     """
 
     _kind = "leader"
@@ -363,10 +372,10 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
     """The replica on `broker` lost the end of its log.
 
     Attributes:
-        start_offset: the first offset that it lost, and now the end of its log.
-        end_offset: the former end of its log, exclusive.
-        committed_count: how many of the lost offsets, from the first on, are known to have been
-            committed.
+        start_offset: the first offset that the replica has lost.
+        end_offset: the offset after the last one that the replica has lost.
+        committed_count: how many of the lost offsets are known to have been below the high watermark.
+            These are the lowest ones, so a count of 1 means only `start_offset`.
     """
 
     _kind = "truncation"
@@ -394,7 +403,7 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
 
 
 class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
-    """The leader `broker` lacks acknowledged records. With the reason "returned", it has lost ones after all.
+    """Acknowledged records were lost, or lost records came back (reason "returned"). `broker` is the leader.
 
     Attributes:
         start_offset: the first offset of these records.
@@ -402,8 +411,10 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
         count: the number of records. Markers and aborted records between them do not count.
         leader_epoch: the epoch in which `broker` leads.
         previous: the leader that had the records.
-        setting: what would have prevented the loss, for example "acks=all"; None if nothing is known to.
-        is_hidden: the leader has the records, but lacks a transaction marker, so `read_committed` hides them.
+        setting: the setting that would have prevented the loss, such as "acks=all". It is None if
+            minikafka knows no such setting.
+        is_hidden: True if the leader has lost only a transaction marker. The records are still
+            in the log, but they count as lost, because a `read_committed` consumer cannot read them.
     """
 
     _kind = "loss"
@@ -449,8 +460,8 @@ class RetentionApplied(PartitionEvent, frozen=True, kw_only=True):
     """The leader `broker` deleted the oldest records of a partition.
 
     Attributes:
-        start_offset: the former start of the log.
-        end_offset: the end of the deleted offsets, exclusive, and now the start of the log.
+        start_offset: the first offset that was deleted.
+        end_offset: the offset after the last one that was deleted. The log now starts there.
         limit: the value of `retention.ms` or of `retention.bytes`.
     """
 
@@ -496,9 +507,10 @@ class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
 
 
 class BatchOvertaken(PartitionEvent, frozen=True, kw_only=True):
-    """A batch was refused with a retriable error, and the leader `broker` stored later records of its producer first.
+    """A batch was refused with a retriable error, and its producer's later records came first (reason "overtaken").
 
     Attributes:
+        broker: for the reason "overtaken", the leader that stored the later records.
         count: the number of refused records.
         error: the name of the error; NETWORK_EXCEPTION if a fault closed the connection.
         offset: the offset of the first later record.
@@ -562,7 +574,8 @@ class CommitWentBack(Event, frozen=True, kw_only=True):
 
     Attributes:
         previous: the former offset.
-        member_id: None if a transaction has named no member.
+        member_id: the id of the member that committed. It is None if a transaction committed the offset
+            without naming a member.
     """
 
     _kind = "commit"
@@ -600,7 +613,7 @@ class TransactionAborted(Event, frozen=True, kw_only=True):
 
 
 class OffsetsExpired(Event, frozen=True, kw_only=True):
-    """The coordinator `broker` deleted committed offsets that `group` had not used for too long.
+    """The coordinator `broker` deleted committed offsets that `group` had not used for too long (reason "offsets").
 
     Attributes:
         partitions: the partitions in which the group has no committed offset any more.
@@ -617,7 +630,7 @@ class OffsetsExpired(Event, frozen=True, kw_only=True):
 
 
 class TransactionalIdExpired(Event, frozen=True, kw_only=True):
-    """The coordinator `broker` deleted a transactional id that had no transaction for too long."""
+    """The coordinator `broker` deleted a transactional id that was idle for too long (reason "transactional_id")."""
 
     _kind = "expiry"
     reason: reasons.ExpiryReason
@@ -630,11 +643,12 @@ class TransactionalIdExpired(Event, frozen=True, kw_only=True):
 
 
 class RaceLost(Event, frozen=True, kw_only=True):
-    """A client saw a former state, as it can on Kafka without any fault. `broker` sent the response.
+    """`broker` sent a client an outdated response, because the cluster has `races=True`.
 
     Attributes:
         api: the name of the client's request, such as "Metadata".
-        seen: what the response showed, and what had happened before.
+        seen: a text that describes the response, such as "no topic invoices, although it had been created".
+        cure: a text that says what a client usually does about this, such as "poll until the change is visible".
     """
 
     _kind = "race"
