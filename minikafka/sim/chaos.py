@@ -11,6 +11,7 @@ from collections.abc import Callable, Container
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import KafkaError
 
 if TYPE_CHECKING:
@@ -201,7 +202,8 @@ async def reassign(simulation: Simulation, draws: Random) -> None:
     A reassignment is not a fault, but it must work during all faults. It never leaves fewer
     than two replicas, because the loss of one disk would then be a permitted loss.
     """
-    image = simulation.invariants.model.image
+    # A run without invariants has no model.
+    image = simulation.invariants.model.image or brokers_of(simulation.cluster).view.commits.newest_image()
     up = [broker.id for broker in simulation.brokers if broker.up]
     if image is None or not image.topics or len(up) < 2:
         return

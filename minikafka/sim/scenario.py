@@ -235,7 +235,7 @@ def run(
         keep_trace: record the events for `Result.timeline`.
         random_faults: if False, `Simulation.chaos` injects no faults, and only repairs yours.
         check_invariants: False skips the broker invariants, which is faster. The report of a
-            failure then does not show what happened to records, and `Simulation.acked` fails.
+            failure then does not show what happened to records, and `Simulation.acked` and `converged` fail.
     """
     if scenario is not _empty_scenario:
         warm_up_simulator()

@@ -547,7 +547,9 @@ class Simulation:
 
         Raises:
             Violation: the cluster did not recover in time. The message says what is still wrong.
+            RuntimeError: the run has `check_invariants=False`. Call `cluster.wait_in_sync` instead.
         """
+        require_model_image(self)
         in_flight_from = self.now + timeout - min(_IN_FLIGHT_S, timeout / 2)
         earlier_ends = None
 

@@ -149,6 +149,10 @@ def test_acked_has_every_acknowledged_record_and_never_mistakes_an_unknown_for_n
     assert "check_invariants=False" in str(error)
 
 
+def test_converged_without_invariants_names_that_option_instead_of_a_broken_cluster():
+    assert "check_invariants=False" in str(play(lambda s: s.converged(), check_invariants=False).error)
+
+
 @pytest.mark.parametrize("check_invariants", [True, False])
 def test_run_with_a_loss_passes_although_its_acknowledged_records_are_unknown_at_the_end(check_invariants):
     async def scenario(s):
