@@ -150,7 +150,10 @@ def test_acked_has_every_acknowledged_record_and_never_mistakes_an_unknown_for_n
 
 
 def test_converged_without_invariants_names_that_option_instead_of_a_broken_cluster():
-    assert "check_invariants=False" in str(play(lambda s: s.converged(), check_invariants=False).error)
+    async def scenario(s):
+        await s.converged()
+
+    assert "check_invariants=False" in str(sim.run(scenario, seed=1, brokers=1, check_invariants=False).error)
 
 
 @pytest.mark.parametrize("check_invariants", [True, False])
