@@ -66,13 +66,13 @@ Every event also has the attributes `broker`, `topic`, `partition` and `group`, 
 
 ## Kinds
 
-Each [fault that you inject](faults.md) causes an event, and so does its repair. `network.partition` gives the kind `partition`, and `network.heal` gives the kind `heal`. Every other method gives the kind `fault`.
-For example, `kafka.crash(2)` causes an event with the kind `fault` and the reason `crash`.
+Each [fault that you inject](faults.md) causes an event, and so does its repair. Most of these events have the kind `fault`. For example, `kafka.crash(2)` causes one with the reason `crash`.
+Two methods have kinds of their own: `kafka.network.partition` splits the network and causes a `partition` event, and `kafka.network.heal` repairs the network and causes a `heal` event.
 
 Even a healthy Kafka cluster can send an outdated response just after a change. [`races=True`](../guides/troubleshooting.md#a-test-is-flaky-on-apache-kafka) makes minikafka do that on purpose,
 and each such response causes a `race` event.
 
-The kinds `order`, `replicas` and `expiry` have two rows each, and each of these rows names its reason. [The last section](#attributes) explains the attributes that are not obvious.
+The following table lists all kinds. `order`, `replicas` and `expiry` appear twice, because their meaning and their attributes depend on the reason. [The last section](#attributes) explains the attributes that are not obvious.
 
 {kinds}
 ## Reasons
@@ -80,7 +80,7 @@ The kinds `order`, `replicas` and `expiry` have two rows each, and each of these
 The reason of a `fault`, `partition` or `heal` event is the name of [the fault's method](faults.md), such as `crash`. A [`FaultRule`](cluster.md#faults-of-single-requests), which fails or delays
 the requests of clients, causes only one event, when it first affects a request. That event has the kind `fault` and the reason `rule`.
 
-The table lists the reasons of the other kinds. The numbers in its explanations are examples. In every kind, the reason `restore` means that you have returned the cluster to an earlier state with
+The table lists the reasons of the other kinds. The numbers in its explanations are examples. Several kinds have the reason `restore`, which always means that you have returned the cluster to an earlier state with
 [`restore`](cluster.md#restore).
 
 {reasons}
@@ -108,10 +108,9 @@ Each metric has the labels that apply to it: `broker`, `topic`, `partition`, `gr
 {metrics}"""
 
 _WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
-    "broker": lambda reason: event_reasons.describe_broker_change(reason, 9_000),
+    "broker": lambda reason: f"the broker {event_reasons.describe_broker_change(reason, 9_000)}",
     "isr": lambda reason: event_reasons.describe_isr_cause(reason, 9_000),
     "leader": event_reasons.describe_election,
-    "loss": lambda reason: event_reasons.describe_loss_cause(reason, 2, 1, 3),
     "expiry": lambda reason: f"{'offsets' if reason == 'offsets' else 'an id'} {event_reasons.describe_expiry(reason)}",
     "retention": lambda reason: event_reasons.describe_retention_cause(reason, 60_000),
     "truncation": lambda reason: f"a replica {event_reasons.describe_truncation(reason)} records",
@@ -122,6 +121,8 @@ _WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
 """The history has no words of its own for the reasons of the other kinds."""
 
 _EXPLANATIONS: Mapping[tuple[str, str], str] = {
+    ("broker", "shutdown"): "the broker was fenced because it has begun a controlled shutdown",
+    ("broker", "stopped"): "the broker has finished shutting down",
     ("controller", "start"): "the cluster elected its first controller",
     ("controller", "timeout"): "the voters lost contact with the former controller, and elected another",
     ("controller", "resignation"): "the former controller resigned, and the voters elected another",
@@ -131,11 +132,17 @@ _EXPLANATIONS: Mapping[tuple[str, str], str] = {
     ("leader", "offline"): "the partition has no leader, whatever the cause",
     ("leader", "epoch"): "the same broker remains the leader, in a new leader epoch",
     ("loss", "failover"): "the former leader accepted the records with acks=1, and the new leader lacks them",
-    ("loss", "unflushed"): "broker 2 lost power before it had flushed the records, and then became the leader",
+    ("loss", "stale_leader"): "a replica that was out of sync became the leader in an unclean election",
+    ("loss", "unflushed"): "a broker lost power before it had flushed the records, and then became the leader",
+    ("loss", "wiped"): "a broker became the leader after its disk was replaced",
+    ("loss", "damaged"): "the files of the leader are damaged",
     ("loss", "returned"): "the lost records are back, because the new leader has them",
     ("order", "overtaken"): "later records were stored before a refused batch",
     ("order", "partitions"): "a topic got more partitions",
     ("commit", "backwards"): "the new offset is lower than the former one",
+    ("rebalance", "coordinator"): (
+        "the coordinator failed to store the new assignment, or it loaded a group with more than group.max.size members"
+    ),
     ("race", "metadata"): "the client saw outdated metadata after an admin request",
     ("race", "replication"): "the client saw an outdated end offset after a write with acks=1",
     ("race", "transaction"): "the client saw outdated offsets after the commit of a transaction",
@@ -160,6 +167,8 @@ def events_page() -> str:
     """Return the whole text of docs/reference/events.md."""
     classes: list[tuple[str, Any]] = [("`fault`, `partition`, `heal`", FaultInjected)]
     classes += [(f"`{vars(each)['_kind']}`", each) for each in vars(events).values() if _is_event_with_kind(each)]
+    names = [kind for kind, _ in classes]
+    classes.sort(key=lambda pair: names.index(pair[0]))  # keeps the rows of one kind together
     kinds = [_event_row(kind, each) for kind, each in classes]
     attributes = [row for kind, each in classes for row in _attribute_rows(kind, each)]
     reasons = [

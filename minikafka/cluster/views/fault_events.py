@@ -30,7 +30,8 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
         led: the partitions that the victim led, without those of internal topics.
         groups: the groups with members that the victim coordinated.
         transactional_ids: the transactional ids that the victim coordinated.
-        roles: a text that names these roles of the victim, such as "the controller".
+        roles: a text that summarizes `was_controller`, `led`, `groups` and `transactional_ids`, such as
+            "the controller".
     """
 
     fault: faults.Fault

@@ -169,8 +169,8 @@ class PartitionsAdded(Event, frozen=True, kw_only=True):
     """A topic got more partitions (reason "partitions"). New records of a key may now go to a different partition.
 
     Attributes:
-        partitions: the new number of partitions.
-        previous: the former number of partitions.
+        partitions: for the reason "partitions", the new number of partitions.
+        previous: for the reason "partitions", the former number of partitions.
     """
 
     _kind = "order"
@@ -318,14 +318,14 @@ class LeaderChanged(PartitionEvent, frozen=True, kw_only=True):
     """A partition got a new leader or leader epoch, or it went offline (reason "offline").
 
     Attributes:
-        broker: the new leader. It is None if the partition is offline. `leader` has the same value.
+        broker: the new leader, or None if the partition is offline. You can also read it as `event.leader`.
         previous: the former leader; None if there was none.
         isr: the ISR after the change, in ascending order.
         waits_for: the replicas that an offline partition is waiting for. The controller elects the first
             one that returns. If the partition is offline and this is empty, only an unclean election can help.
-        was_last_leader: True if the controller has elected the partition's last leader again, although that
-            broker had not shut down cleanly. Kafka does this if no other replica is known to have all
-            records, even if unclean elections are disabled. The reason is then "unclean".
+        was_last_leader: True if no replica was known to have all records, so the controller fell back on
+            the partition's last leader. That broker had not shut down cleanly and may have lost records, so
+            the reason is "unclean". Kafka uses this fallback even if unclean elections are disabled.
         has_new_epoch: True if the leader epoch has changed, as it does in most of these events. If it is
             False, the event only reports a new `waits_for` for a partition that was already offline.
     """
@@ -375,7 +375,7 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
         start_offset: the first offset that the replica has lost.
         end_offset: the offset after the last one that the replica has lost.
         committed_count: how many of the lost offsets are known to have been below the high watermark.
-            These are the lowest ones, so a count of 1 means only `start_offset`.
+            They are counted from `start_offset`, so 1 means that only `start_offset` is known to have been committed.
     """
 
     _kind = "truncation"
@@ -403,18 +403,19 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
 
 
 class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
-    """Acknowledged records were lost, or lost records came back (reason "returned"). `broker` is the leader.
+    """Acknowledged records were lost. If the reason is "returned", lost records have come back instead.
 
     Attributes:
+        broker: the leader that lacks the records. For the reason "returned", it is the leader that has them.
         start_offset: the first offset of these records.
         end_offset: the end of their offsets, exclusive.
-        count: the number of records. Markers and aborted records between them do not count.
+        count: the number of records. Transaction markers and aborted records between them do not count.
         leader_epoch: the epoch in which `broker` leads.
         previous: the leader that had the records.
         setting: the setting that would have prevented the loss, such as "acks=all". It is None if
             minikafka knows no such setting.
-        is_hidden: True if the leader has lost only a transaction marker. The records are still
-            in the log, but they count as lost, because a `read_committed` consumer cannot read them.
+        is_hidden: True if the leader still has the records, but has lost the marker that committed their
+            transaction. They count as lost, because a `read_committed` consumer cannot read them without it.
     """
 
     _kind = "loss"
@@ -507,13 +508,14 @@ class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
 
 
 class BatchOvertaken(PartitionEvent, frozen=True, kw_only=True):
-    """A batch was refused with a retriable error, and its producer's later records came first (reason "overtaken").
+    """The leader stored later records of a producer ahead of a batch that had been refused (reason "overtaken").
 
     Attributes:
         broker: for the reason "overtaken", the leader that stored the later records.
-        count: the number of refused records.
-        error: the name of the error; NETWORK_EXCEPTION if a fault closed the connection.
-        offset: the offset of the first later record.
+        count: for the reason "overtaken", the number of refused records.
+        error: for the reason "overtaken", the name of the retriable error with which the batch was refused.
+            It is NETWORK_EXCEPTION if a fault closed the connection.
+        offset: for the reason "overtaken", the offset of the first later record.
     """
 
     _kind = "order"
@@ -570,7 +572,7 @@ class RebalanceStarted(Event, frozen=True, kw_only=True):
 
 
 class CommitWentBack(Event, frozen=True, kw_only=True):
-    """A member or a transaction committed a lower offset than `group` had. `broker` is the coordinator.
+    """A member or a transaction moved the committed offset of `group` backwards. `broker` is the coordinator.
 
     Attributes:
         previous: the former offset.
