@@ -98,6 +98,7 @@ def refusal(text=FILE, changes=None, **options):
         ('"isolate"\nbroker', '"set_link"\na = 1\nb', 25, "set_link changes nothing"),
         ('"isolate"', '"fail_next"\napi = "Metadata"\nerror = 5', 26, "add a line client_id"),
         ('"isolate"', '"fail_next"\napi = "Produce"\nerror = "NOPE"', 25, "NOPE"),
+        ('"isolate"', '"fail_next"\napi = "Heartbeat"\nerror = 5\npartition = 0', 25, "name no partition"),
         ("brokers = 3", 'racks = ["a", "b"]', 4, "racks needs 3 names"),
         ('acks = "all"', 'acks = 1\n"enable.idempotence" = true', 15, 'need acks = "all"'),
         ('"linger.ms" = 5', '"transactional.id" = "t"', 16, "transaction_records = 10"),
