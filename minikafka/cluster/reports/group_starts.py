@@ -12,6 +12,20 @@ from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.ids import Offset
 from minikafka.core.base.words import name_some
 
+_GROUP_ADMIN_APIS = frozenset(
+    {
+        "AlterShareGroupOffsets",
+        "ConsumerGroupDescribe",
+        "DeleteGroups",
+        "DeleteShareGroupOffsets",
+        "DescribeGroups",
+        "DescribeShareGroupOffsets",
+        "OffsetDelete",
+        "ShareGroupDescribe",
+        "StreamsGroupDescribe",
+    }
+)
+
 
 def latest_starts(history: ClientHistory) -> list[Claim]:
     """Return, for each group and partition, the latest claim since the last restore for which a consumer has asked."""
@@ -31,7 +45,9 @@ def describe_group_starts(starts: Sequence[Claim]) -> list[str]:
             places[claim.group, verb, origin].append(place)
         elif not any(each.connection.is_open for each in claim.former) and not claim.holders():
             origin = f"{claim.consumer.client_id} asked for the group's offsets, but has not fetched"
-            places[claim.group, "has not read", origin].append(str(claim.partition))
+            # Tests and monitors only look at the offsets, and no broker can tell them from a consumer with assign().
+            verb = "has not read" if claim.consumer.member_id else "was queried for"
+            places[claim.group, verb, origin].append(str(claim.partition))
     lines: list[str] = []
     for (group, verb, origin), names in places.items():
         line = f"group {group} {verb} {name_some(names)}: {origin}"
@@ -60,8 +76,10 @@ def _explain_start(claim: Claim) -> tuple[Offset | None, str]:
 def describe_unjoined_groups(connections: Sequence[ConnectionActivity], known_groups: Iterable[str]) -> Iterator[str]:
     """Yield a line for each group whose coordinator a client has looked up, and that none has used."""
     used = {*known_groups, *(group for connection in connections for group in connection.facts.consumers)}
+    # An admin client also looks up the coordinator, and then sends its request on another connection.
+    admins = {each.client_id for each in connections if not _GROUP_ADMIN_APIS.isdisjoint(each.last_requests)}
     for connection in connections:
-        for group in connection.looked_up_groups if connection.id else ():
+        for group in connection.looked_up_groups if connection.id and connection.client_id not in admins else ():
             if group not in used and not connection.fetched and connection.transactional_id is None:
                 used.add(group)
                 yield Cause(

@@ -142,7 +142,10 @@ def _format_brokers(state: Overview) -> list[str]:
         if node.condition != "up":
             line += f"; controller {node.id} is {node.condition}"
     halted = [node for node in (*state.brokers, *state.controllers) if node.halt_reason]
-    halts = [f"broker {node.id} has halted: {node.halt_reason}" for node in halted]
+    halts = [
+        f"{'controller' if node in state.controllers else 'broker'} {node.id} has halted: {node.halt_reason}"
+        for node in halted
+    ]
     return [line, *halts, *filter(None, [state.quorum_problem])]
 
 

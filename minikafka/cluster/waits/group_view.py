@@ -131,6 +131,8 @@ class Group:
 
     def __str__(self) -> str:
         members = format_count(len(self.members), "member")
+        if self.kind != "share" and not self.offsets and not self.members:
+            return f"group {self.name}: {self.state}, {members}, no committed offsets"  # its backlog is unknown
         is_unknown = self.kind == "share" or any(offset.lag is None for offset in self.offsets.values())
         lag = "unknown" if is_unknown else self.lag
         return f"group {self.name}: {self.state}, {members}, lag {lag}"

@@ -4,7 +4,8 @@ import asyncio
 import re
 
 import pytest
-from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
+from aiokafka.admin import AIOKafkaAdminClient
 
 from minikafka import FaultRule, sim
 from minikafka.cluster.reports import explanation
@@ -111,6 +112,25 @@ async def test_later_consumer_of_a_group_is_shown_at_its_committed_offset(s):
     async with consumer(s):
         await s.sleep(2)
         assert line(s, "group billing began").endswith("at offset 1: that was its committed offset")
+
+
+@simulated
+async def test_client_that_only_inspects_a_group_is_no_likely_cause(s):
+    await s.cluster.produce("orders", b"x")
+    async with consumer(s, auto_offset_reset="earliest") as billing:
+        await billing.getone()
+    admin = AIOKafkaAdminClient(bootstrap_servers=s.cluster.bootstrap_servers)
+    await admin.start()
+    await admin.list_consumer_group_offsets("billing", partitions=[TopicPartition("orders", 0)])
+    await admin.describe_consumer_groups(["audit"])
+    await admin.close()
+    assert s.cluster.summary().startswith("brokers up:")
+
+
+@simulated
+async def test_group_without_offsets_is_not_said_to_have_no_lag(s):
+    await s.cluster.produce("orders", b"x")
+    assert str(s.cluster.group("billing")) == "group billing: Dead, 0 members, no committed offsets"
 
 
 @simulated
