@@ -189,7 +189,7 @@ class _FaultChecker:
         from minikafka.broker.requests.fault_rule import FaultRule
 
         given = step.arguments
-        parts = {name: given.get(name) for name in ("topic", "partition", "group")}
+        parts: dict[str, Any] = {name: given.get(name) for name in ("topic", "partition", "group")}
         with attribute_errors_to((*path, "do")):
             rule = FaultRule(given["api"], error=given.get("error", 1), times=given.get("times", 1), **parts)
         if "client_id" not in given and rule.key in _OBSERVING_APIS:
