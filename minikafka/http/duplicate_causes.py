@@ -75,7 +75,7 @@ class Comparison:
             yield
 
     def overview(self) -> dict[str, Any]:
-        """Return the fields of the route's response that depend neither on the page nor on open transactions."""
+        """Return the fields of the route's response that do not depend on the page."""
         groups = sorted(self._by_cause.values(), key=lambda group: (REASONS.index(group[0].reason), -len(group)))
         return {
             "topic": self._topic,

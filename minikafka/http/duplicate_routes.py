@@ -78,12 +78,11 @@ class DuplicateCauseBody(Fields):
 
 
 class DuplicatesBody(Fields):
-    """The duplicates among the records that a consumer with read_committed gets."""
+    """The duplicates among the committed records, also those behind an open transaction."""
 
     topic: str
     compared: Annotated[Count, openapi_description("Number of records that were compared.")]
     keyless: Annotated[Count, openapi_description("Number of records that by=key has left out.")]
-    unstable: Annotated[list[str], openapi_description("The partitions in which an open transaction hides records.")]
     count: Annotated[Count, openapi_description("Number of duplicates on all pages.")]
     causes: Annotated[list[DuplicateCauseBody], openapi_description("The duplicates of all pages, by cause.")]
     duplicates: Annotated[list[DuplicateBody], openapi_description("Those on this page, by partition and offset.")]
@@ -96,7 +95,6 @@ class _Readable(NamedTuple):
     partition: TopicPartition
     start: int
     batches: Sequence[Batch]
-    is_unstable: bool
 
 
 async def get_duplicates(call: ApiRequest) -> dict[str, Any]:
@@ -113,7 +111,6 @@ async def get_duplicates(call: ApiRequest) -> dict[str, Any]:
     page = _describe_page(found.duplicates[skip : skip + call.given["limit"]])
     return {
         **found.overview(),
-        "unstable": [str(log.partition) for log in logs if log.is_unstable],
         "duplicates": page,
         "next_skip": skip + len(page) if skip + len(page) < len(found.duplicates) else None,
     }
@@ -126,8 +123,7 @@ def _read_batches(brokers: Brokers, topic: str) -> list[_Readable]:
         if log is None:
             fix = f"try again after `minikafka wait for-leader {topic} {number}`"
             raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{partition} has no running leader; {fix}")
-        batches = log.without_aborted(log.read(log.start, _WHOLE_LOG_BYTES, "read_committed"), log.start)
-        logs.append(_Readable(partition, log.start, batches, log.stable_end < log.end))
+        logs.append(_Readable(partition, log.start, log.committed_batches(_WHOLE_LOG_BYTES)))
     return logs
 
 

@@ -113,8 +113,6 @@ def _show_scope(findings: Findings) -> None:
         show_note(f"{compared}, and found {format_count(total, 'duplicate') if total else 'no duplicates'}.")
     if keyless := sum(answer["keyless"] for answer in answers):
         show_note(f"Left out {format_count(keyless, 'record')} without a key.")
-    if unstable := [name for answer in answers for name in answer.get("unstable", ())]:
-        show_note(f"Left out the records that an open transaction hides in {name_some(unstable)}.")
     if findings.is_from_api and any(each["count"] > len(each["examples"]) for one in answers for each in one["causes"]):
         by = "&by=key" if findings.is_by_key else ""
         show_note(f"The HTTP API lists them all at /v1/duplicates?topic={findings.topic or 'NAME'}{by}")

@@ -23,8 +23,8 @@ class DuplicateRecords:
 
         For example, `assert cluster.duplicate_records("orders") == []` checks that no retry was stored twice.
 
-        The method compares the records that `records` returns, so it leaves out aborted and deleted ones. The list is
-        ordered by the partition and the offset of the copies.
+        The method leaves out deleted records, and those of aborted or open transactions. Unlike `records`, it does not
+        stop at an open transaction. The list is ordered by the partition and the offset of the copies.
 
         A producer usually writes a copy because something went wrong with the previous write of that record. The
         `reason` of a `Duplicate` therefore describes that previous write:
@@ -54,7 +54,7 @@ class DuplicateRecords:
         """
         from minikafka.cluster.duplicates.finder import find_duplicates
 
-        return find_duplicates(self._brokers.logs.records(topic), by, index_writes(self._brokers, topic))
+        return find_duplicates(self._brokers.logs.committed_records(topic), by, index_writes(self._brokers, topic))
 
 
 def index_writes(brokers: Brokers, topic: str) -> WriteIndex:

@@ -94,7 +94,7 @@ class UnreadableCounter:
             live = committed.without_aborted(batches, batches[0].base_offset)
             found.counts[_ABORTED] += _count_records(batches) - _count_records(live)
             for batch in live:
-                why = _why_unstable(committed, log, batch)
+                why = _why_unstable(committed, batch)
                 found.counts[why] += _count_records([batch])
                 if why == _OPEN:
                     open_ids.add(batch.producer_id)
@@ -131,14 +131,11 @@ class UnreadableCounter:
         }
 
 
-def _why_unstable(committed: CommittedLog, log: PartitionLog, batch: Batch) -> str:
-    if batch.is_transactional:
-        if outcome := committed.held_outcome(batch.producer_id, batch.base_offset):
-            return _HELD if outcome.committed else _ABORTED
-        entry = log.producers.entries.get(batch.producer_id)
-        first = None if entry is None else entry.transaction_start
-        if first is not None and first <= batch.base_offset and first not in committed.outcomes:
-            return _OPEN
+def _why_unstable(committed: CommittedLog, batch: Batch) -> str:
+    if batch.is_transactional and (outcome := committed.held_outcome(batch.producer_id, batch.base_offset)):
+        return _HELD if outcome.committed else _ABORTED
+    if committed.is_in_open_transaction(batch):
+        return _OPEN
     return _BEHIND_HELD if committed.stable_end in committed.held else _BEHIND
 
 

@@ -57,7 +57,7 @@ def trace_text(
     scope = f"{format_count(search.records, 'record')} of {topic or format_count(len(topics), 'topic')}"
     if not search.count:
         searched = " that could be searched" * bool(search.gaps)
-        lines.append(f"No record{searched} contains {_preview(wanted.data)}. Searched {scope}.")
+        lines.append(f"No record{searched} contains {_preview(wanted.data)}. Searched the keys and values of {scope}.")
     elif others := search.count - len(search.matches):
         more = f"{others:,} more {'record contains' if others == 1 else 'records contain'} it"
         lines.append(f"… and {more}, perhaps also copies of those above. To see fewer, give a longer text or a topic.")
@@ -108,8 +108,8 @@ def _read_schemas(search: Search) -> Steps[Schemas | None]:
 def _histories(search: Search, shown: Sequence[Match]) -> Steps[list[list[str]]]:
     brokers, groups = search.brokers, GroupSteps(search.brokers)
     states = {each.place: state_of(brokers, each) for each in (*search.matches, *shown)}
-    readable = [each for each in search.matches if states[each.place] == "readable"]
-    duplicates = list(duplicate_steps(readable, search.writes))
+    committed = [each for each in search.matches if states[each.place] in ("readable", "hidden", "held")]
+    duplicates = list(duplicate_steps(committed, search.writes))
     histories = []
     for match in shown:
         state = states[match.place]

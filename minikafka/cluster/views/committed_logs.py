@@ -14,7 +14,7 @@ Rules of this file
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.views.partition_state import PartitionState, Record
     from minikafka.cluster.views.replica_reading import CommittedLog
     from minikafka.core.metadata.image import PartitionImage
+    from minikafka.core.records.batch import Batch
 
 # A byte limit that is larger than any log in memory.
 _EVERYTHING_BYTES = 1 << 60
@@ -121,16 +122,26 @@ class CommittedLogs:
         from minikafka.cluster.views.fetched_records import parse_isolation
 
         isolation = parse_isolation(isolation)
-        numbers = self.view.partitions(topic) if partition is None else [partition]
+
+        def read(log: CommittedLog) -> Sequence[Batch]:
+            batches = log.read(log.start, _EVERYTHING_BYTES, isolation)
+            return log.without_aborted(batches, log.start) if isolation == "read_committed" else batches
+
+        return self._decode(topic, self.view.partitions(topic) if partition is None else [partition], read)
+
+    def committed_records(self, topic: str) -> list[Record]:
+        """Return the result of `records`, and the committed records that wait behind an open transaction."""
+        return self._decode(topic, self.view.partitions(topic), lambda log: log.committed_batches(_EVERYTHING_BYTES))
+
+    def _decode(
+        self, topic: str, numbers: Sequence[int], read: Callable[[CommittedLog], Sequence[Batch]]
+    ) -> list[Record]:
         records: list[Record] = []
         for number, log in zip(numbers, self.of_partitions(topic, numbers), strict=True):
             topic_partition = TopicPartition(topic, number)
             if log is None:
                 raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{topic_partition} has no running leader")
-            batches = log.read(log.start, _EVERYTHING_BYTES, isolation)
-            if isolation == "read_committed":
-                batches = log.without_aborted(batches, log.start)
-            records += self.record_cache.decode(topic_partition, batches, log.start)
+            records += self.record_cache.decode(topic_partition, read(log), log.start)
         return records
 
     def describe(self, topic: str, partition: int) -> PartitionState:

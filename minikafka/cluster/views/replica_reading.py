@@ -50,6 +50,24 @@ class CommittedLog(NamedTuple):
                 return outcome
         return None
 
+    def is_in_open_transaction(self, batch: Batch) -> bool:
+        """Return True if the transaction of a batch has been neither committed nor aborted."""
+        if self.log is None or not batch.is_transactional:
+            return False
+        entry = self.log.producers.entries.get(batch.producer_id)
+        first = None if entry is None else entry.transaction_start
+        is_unmarked = first is not None and first <= batch.base_offset
+        return is_unmarked and first not in self.outcomes and first not in self.held
+
+    def committed_batches(self, max_bytes: int) -> list[Batch]:
+        """Return the batches that a read_committed consumer gets, now or when all earlier transactions have ended."""
+        batches = self.without_aborted(self.read(self.start, max_bytes, "read_uncommitted"), self.start)
+        return [batch for batch in batches if batch.base_offset < self.stable_end or self._will_be_stable(batch)]
+
+    def _will_be_stable(self, batch: Batch) -> bool:
+        outcome = self.held_outcome(batch.producer_id, batch.base_offset) if batch.is_transactional else None
+        return not self.is_in_open_transaction(batch) if outcome is None else outcome.committed
+
     def without_aborted(self, batches: Sequence[Batch], offset: Offset) -> Sequence[Batch]:
         """Return the batches of a read at `offset` that belong to no aborted transaction."""
         if self.log is None or not batches:

@@ -66,6 +66,7 @@ async def test_transaction_that_has_ended_is_not_called_open_while_its_marker_is
     trace = s.cluster.trace("x")
     assert "its transaction was committed" in trace
     assert "marker is held up" in trace
+    assert [each.record.offset for each in s.cluster.duplicate_records("orders")] == [1]
     for producer in (committing, aborting):
         await producer.client.close()
 

@@ -85,18 +85,24 @@ def test_topic_that_cannot_be_read_fails_the_command(cluster: Cluster, place: li
 
 
 @pytest.mark.client
-def test_aborted_copy_does_not_count_and_open_transaction_is_named(cluster: Cluster, url: str, run: Run) -> None:
+def test_aborted_copy_does_not_count_and_open_transaction_hides_no_other_duplicate(
+    cluster: Cluster, url: str, run: Run
+) -> None:
     cluster.produce("orders", "tea", partition=0)
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": "till"})
     producer.init_transactions(PATIENCE_S)
     producer.begin_transaction()
     producer.produce("orders", "tea", partition=0)
     assert producer.flush(PATIENCE_S) == 0
-    assert "an open transaction hides in orders-0" in run("orders", "--http", url)[2]
+    assert run("orders", "--http", url)[0] == 0
     code, _, error = run("orders", "-b", cluster.bootstrap_servers, "--timeout", "1")
     assert (code, error.endswith("end the transaction, or raise --timeout\n")) == (1, True), error
+    cluster.produce("orders", ["pie", "pie"], partition=0)
+    assert [each.record.offset for each in cluster.duplicate_records("orders")] == [3]
+    assert run("orders", "--http", url)[1].startswith("orders has 1 duplicate")
     producer.abort_transaction(PATIENCE_S)
-    assert (run("orders", "--http", url)[0], run("orders", "-b", cluster.bootstrap_servers)[0]) == (0, 0)
+    for place in (("--http", url), ("-b", cluster.bootstrap_servers)):
+        assert run("orders", *place)[1].startswith("orders has 1 duplicate")
 
 
 def test_api_in_the_environment_is_used_only_for_its_own_brokers(

@@ -32,7 +32,7 @@ def test_all_interfaces_give_the_same_text(kafka, url, capsys):
     assert main(["trace", "\udcff", "--topic", "orders", "--http", url]) == 0
     assert capsys.readouterr().out.startswith(r"orders-0 offset 1, key order-17, value \xfftea")
     assert main(["trace", "cake", "--http", url]) == 1
-    assert capsys.readouterr().out == "No record contains cake. Searched 2 records of 1 topic.\n"
+    assert capsys.readouterr().out == "No record contains cake. Searched the keys and values of 2 records of 1 topic.\n"
 
 
 def test_value_with_a_schema_is_found_by_its_json(kafka):

@@ -36,7 +36,10 @@ async def test_records_of_all_topics_are_in_the_order_of_their_writes(s):
         await s.sleep(0.01)
     assert headings(s.cluster.trace("order-17")) == ["orders-1 offset 1", "invoices-0 offset 1", "orders-0 offset 1"]
     assert headings(s.cluster.trace("order-17", "invoices")) == ["invoices-0 offset 1"]
-    assert s.cluster.trace("ORDER-17") == "No record contains ORDER-17. Searched 6 records of 2 topics."
+    assert (
+        s.cluster.trace("ORDER-17")
+        == "No record contains ORDER-17. Searched the keys and values of 6 records of 2 topics."
+    )
 
 
 @simulated
