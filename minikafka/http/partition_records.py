@@ -38,7 +38,10 @@ async def append_records(call: ApiRequest) -> dict[str, Any]:
         base_sequence=body.base_sequence,
         timeout_ms=body.timeout_ms,
     )
-    result = await _await_produce_result(body.acks, body.timeout_ms, sending)
+    try:
+        result = await _await_produce_result(body.acks, body.timeout_ms, sending)
+    except ValueError as error:
+        raise bad_request(str(error)) from error
     return {
         "base_offset": result.base_offset,
         "log_append_time_ms": result.log_append_time_ms,

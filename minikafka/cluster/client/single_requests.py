@@ -35,7 +35,6 @@ from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceResponse, ProduceTopic
@@ -57,8 +56,6 @@ _BATCH_BYTES = 16_384
 """`batch.size` of Kafka's producer."""
 _RECORD_BYTES = 21
 """The most bytes that a record needs besides its key, value and headers."""
-
-logger = BrokerLogger(__name__)
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,11 +191,9 @@ class Client:
         if partition is None and producer_id != -1:
             raise ValueError("sequence numbers belong to one partition: give its number")
         if producer_id < 0 <= base_sequence:
-            logger.warning(
-                "base_sequence=%d has no effect without producer_id, so a retry to %r would be stored twice: "
-                "also pass the producer_id and producer_epoch from init_producer_id() or POST /v1/producers",
-                base_sequence,
-                topic,
+            raise ValueError(
+                "base_sequence has no effect without producer_id, so a retry would be stored twice: "
+                "also pass the producer_id and producer_epoch from init_producer_id() or POST /v1/producers"
             )
         producer = {"producer_id": producer_id, "producer_epoch": producer_epoch, "base_sequence": base_sequence}
         outgoing = to_outgoing_records("records", records, key, headers)

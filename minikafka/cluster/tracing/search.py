@@ -181,7 +181,7 @@ class Search:
         if event is not None and event.end_offset == start:
             cause = describe_retention_cause(event.reason, event.limit)
             return f"which is deleted; retention deleted {format_offsets(event.start_offset, start)}, because {cause}"
-        return "which is deleted, by retention or by DeleteRecords"
+        return "which is no longer in the log"
 
     @cached_property
     def _retentions(self) -> dict[tuple[str | None, int | None], RetentionApplied]:

@@ -38,11 +38,10 @@ async def test_own_clients_do_not_wait_for_a_stopped_broker(async_kafka):
     assert len(attempts) == 1
 
 
-def test_sequence_without_a_producer_id_is_stored_with_a_warning(kafka, caplog):
-    kafka.client().produce("orders", 0, "tea")
-    assert "producer_id" not in caplog.text
-    assert kafka.client().produce("orders", 0, "tea", base_sequence=0).base_offset == 1
-    assert "base_sequence=0 has no effect without producer_id" in caplog.text
+def test_sequence_without_a_producer_id_is_refused(kafka):
+    with pytest.raises(ValueError, match="base_sequence has no effect without producer_id"):
+        kafka.client().produce("orders", 0, "tea", base_sequence=0)
+    assert kafka.records("orders") == []
 
 
 def test_error_for_a_producer_id_without_a_sequence_names_the_field(kafka):
@@ -50,15 +49,14 @@ def test_error_for_a_producer_id_without_a_sequence_names_the_field(kafka):
         kafka.client().produce("orders", 0, "tea", producer_id=7, producer_epoch=0)
 
 
-def test_http_api_explains_mistakes_with_sequence_numbers(kafka, caplog):
+def test_http_api_explains_mistakes_with_sequence_numbers(kafka):
     with HttpServer(kafka) as server, httpx.Client(base_url=server.url, trust_env=False, timeout=60) as http:
 
         def write(**numbers):
             return http.post("/v1/topics/orders/partitions/0/records", json={"records": [{"value": "tea"}], **numbers})
 
-        assert write(base_sequence=0).is_success
+        assert "without producer_id" in write(base_sequence=0).json()["error"]["message"]
         assert "needs base_sequence" in write(producer_id=7, producer_epoch=0).json()["error"]["message"]
         assert write(producer_id=7, producer_epoch=0, base_sequence=0).is_success
         assert write(producer_id=7, producer_epoch=0, base_sequence=5).status_code == 409
-    assert "has no effect without producer_id" in caplog.text
     assert [event.expected_sequence for event in kafka.events.filter(kind="producer")] == [1]
