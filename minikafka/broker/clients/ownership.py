@@ -61,7 +61,13 @@ class Ownership:
         if len(members) == 1 and not connection.owners:  # Sarama fetches on its connection to the coordinator
             self.prove(connection, members[0])
         if connection.consumer is not None:
-            return [*self._doubt_other_takers(connection.consumer, reading), *self.on_moved(reading, is_new=True)]
+            takings = [*self._doubt_other_takers(connection.consumer, reading), *self.on_moved(reading, is_new=True)]
+            # A connection that has fitted no claim so far may meet its rival only at a later partition.
+            taken = self._claims_taken.get(connection, {}).values()
+            if any(each.is_weak and each.question is None for each in taken):
+                own = [taking.claim for taking in takings if taking.reading is reading]
+                takings += self._share_claims(reading, own, self._rivals(reading, own, offsets))
+            return takings
         needs = list(self._needs(reading, offsets))
         if connection.owners:
             return self._narrow(reading, needs)
@@ -71,17 +77,25 @@ class Ownership:
             needs = needs or fitting
         else:  # A consumer that seeks need not ask for its offset, but one that has asked should have fitted.
             needs = [need for need in needs if need.holders or not need.claim.question] or needs
-        swapped = [] if fitting else self._rivals(reading, needs, offsets)
+        swapped = [] if fitting else self._rivals(reading, [need.claim for need in needs], offsets)
         offered = {need.claim for need in needs} | {each.claim for each in swapped}
         outdone = [each for each in self._outdone_takers(reading, offsets) if each.claim not in offered]
-        rivals = dict.fromkeys(each.reading for each in (*swapped, *outdone))
         takings = self._take(reading, needs)
-        claims = [*(taking.claim for taking in takings), *dict.fromkeys(each.claim for each in (*swapped, *outdone))]
-        for each in (*rivals, reading) if rivals else ():
+        rivals = [*swapped, *outdone]
+        for each in (*(rival.reading for rival in rivals), reading) if rivals else ():
             each.connection.may_have_no_group |= not needs or bool(outdone)
-            open_to_it = (claim for claim in claims if each not in claim.takers and claim.at_ms <= each.began_ms)
-            takings += [self._add_taker(claim, each) for claim in open_to_it]
-        return takings
+        return takings + self._share_claims(reading, [taking.claim for taking in takings], rivals)
+
+    def _share_claims(self, reading: Reading, own: list[Claim], rivals: list[Taking]) -> list[Taking]:
+        """Let a reading and its rivals take each other's claims."""
+        claims = dict.fromkeys((*own, *(each.claim for each in rivals)))
+        readings = dict.fromkeys((*(each.reading for each in rivals), reading)) if rivals else {}
+        return [
+            self._add_taker(claim, each)
+            for each in readings
+            for claim in claims
+            if each not in claim.takers and claim.at_ms <= each.began_ms
+        ]
 
     def _doubt_other_takers(self, consumer: Consumer, reading: Reading) -> list[Taking]:
         """Offer the open claims to a connection that was presumed to fetch for a consumer what another now fetches."""
@@ -95,13 +109,13 @@ class Ownership:
                     takings += self._take(each, [need for need in open_to_it if need.claim.group != consumer.group])
         return takings
 
-    def _rivals(self, reading: Reading, needs: list[_Need], offsets: range) -> list[Taking]:
+    def _rivals(self, reading: Reading, own: list[Claim], offsets: range) -> list[Taking]:
         """Return the readings that may have taken this one's claim, because they have met another need, or none."""
-        earliest_ms = min((need.claim.at_ms for need in needs), default=0)
+        earliest_ms = min((claim.at_ms for claim in own), default=0)
         return [
             Taking(claim, taker)
             for claim in self._claims.namesake_claims(reading)
-            if self._is_contested(claim, reading, offsets)
+            if reading not in claim.takers and self._is_contested(claim, reading, offsets)
             for taker in claim.possible_takers()
             if earliest_ms <= taker.began_ms
         ]

@@ -111,6 +111,18 @@ class _Rules:
             and other.client_id in {member.client_id for member in self.plan.members}
         )
 
+    def seeks_beside_a_starting_namesake(self, topic: str) -> bool:
+        """Return True if either of two consumers may be the service, until a commit shows which one."""
+        other, (first, second, *_) = self.plan.bystander, self.plan.steps
+        is_at_once = {first.action, second.action} == {"start", "start_bystander"} and not first.seconds
+        return (
+            bool(self.service.seek)
+            and (first.action == "start_together" or is_at_once)
+            and other is not None
+            and topic in other.topics
+            and other.client_id in {member.client_id for member in self.plan.members}
+        )
+
     def has_late_namesake_without_group(self, topic: str) -> bool:
         """Return True if nothing but its client id is known of a consumer that began with the service."""
         other = self.plan.bystander
@@ -176,6 +188,9 @@ class _Ready(_Rules):
             return "moves after fetching"
         if self.has_late_namesake_without_group(lost.partition[0]):
             return "namesake"
+        has_committed = any(note.kind == "committing" and note.time < self.call.ended for note in self.notes)
+        if self.service.paused_s and self.seeks_beside_a_starting_namesake(lost.partition[0]) and not has_committed:
+            return "seeking namesake"
         joined = {note.process for note in self.notes if note.time < self.call.ended}
         if (
             self.call.wait == "wait_for_reader"
@@ -417,17 +432,8 @@ class _Consumed(_Rules):
         topic = record.partition[0]
         if self.has_late_namesake_without_group(topic) or (record.how == "aborted" and self.has_namesake(topic)):
             return "namesake"
-        other = self.plan.bystander
-        # Either of two consumers may be the service, until a commit shows which one.
-        is_open = (
-            bool(self.service.seek)
-            and self.plan.steps[0].action == "start_together"
-            and other is not None
-            and topic in other.topics
-            and other.client_id in {member.client_id for member in self.plan.members}
-            and (self.call.committed or {}).items() <= self.plan.old_commits.items()
-        )
-        return "seeking namesake" if is_open else ""
+        has_committed = not (self.call.committed or {}).items() <= self.plan.old_commits.items()
+        return "seeking namesake" if self.seeks_beside_a_starting_namesake(topic) and not has_committed else ""
 
     def _is_untied(self, topic: str) -> bool:
         """Return True if no request of some process has shown that it reads this topic for the group."""

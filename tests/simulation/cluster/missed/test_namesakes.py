@@ -148,3 +148,26 @@ async def test_member_that_has_reconnected_by_itself_keeps_its_connections(s):
         await s.cluster.produce("orders", "one")
         await consume(service)
         assert missed(s, "billing") == []
+
+
+@sim.test(seeds=6, brokers=1, topics={"orders": 3}, config=CONFIG, random_faults=False)
+async def test_namesake_that_seeks_and_pauses_a_partition_fails_no_wait(s):
+    """The namesake never asks for an offset, and fetches first, so its connection fits the other group."""
+    billing = AIOKafkaConsumer(bootstrap_servers=s.bootstrap_servers, group_id="billing", enable_auto_commit=False)
+
+    class Listener(ConsumerRebalanceListener):
+        def on_partitions_revoked(self, revoked):
+            pass
+
+        async def on_partitions_assigned(self, assigned):
+            billing.seek(FIRST, 0)
+            billing.pause(FIRST)
+            await billing.seek_to_end(*assigned - {FIRST})
+
+    billing.subscribe(["orders"], listener=Listener())
+    slow = s.cluster.faults.add(FaultRule("ListOffsets", delay=0.8, times=1))
+    async with consumer(s, "audit", "earliest"):
+        await s.wait_until(lambda: slow.fired)
+        async with billing:
+            await s.sleep(2)
+            await s.cluster.wait_for_group("audit")
