@@ -70,7 +70,8 @@ def _render_overview(sections: Mapping[str, Sequence[tuple[str, str]]], overview
     others = [name for title, rows in sections.items() if title not in (*panels, "Options") for name, _ in rows]
     lines = [
         f"Other commands: {', '.join(others)}",
-        f"Options: {', '.join(name for name, _ in sections['Options'])}",
+        "Options:",  # scripts that read the help expect options at the start of a line
+        f"  {', '.join(name for name, _ in sections['Options'])}",
         "Run `minikafka COMMAND --help` for the details of a command.",
     ]
     return _render_panels(panels, width) + "\n".join(part for line in lines for part in _wrap(line, width))
