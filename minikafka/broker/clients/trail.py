@@ -84,6 +84,7 @@ class Trail:
         lowest, highest: the consumer can commit the offsets between these, including both.
         fetched_ms, reset_ms: the steady times of its last fetch, and of the last reset by a tool.
         pending: a heap of the records that the consumer was sent, and that no commit has passed.
+        abandoned: the pending records that its consumer has last gone back on. The application may still hold them.
         confirmed: sent to the group, and passed by a commit.
         offered: the confirmed records of each transaction that has not ended.
         deleted: the records that were not confirmed when they were deleted. The key is None if the group
@@ -110,6 +111,7 @@ class Trail:
     reset_ms: int = NO_POSITION - 1
     last_start_at_end: Offset = 0
     pending: list[Piece] = field(default_factory=list)
+    abandoned: tuple[Piece, ...] = ()
     sent: RecordSet = field(default_factory=RecordSet)
     confirmed: RecordSet = field(default_factory=RecordSet)
     offered: dict[ProducerId, list[Piece]] = field(default_factory=dict)
@@ -234,6 +236,7 @@ class Trail:
             self._note_seek(offset, past)
         self._follow_stint(claim.consumer, reading, offset, past)
         if not keeps_records:
+            self.abandoned = (tuple(self.pending) or self.abandoned) if is_same else ()
             self.pending, self.lowest, self.highest = [], offset, offset
         self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
         self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
@@ -303,6 +306,7 @@ class Trail:
 
     def drop_pending_from(self, offset: Offset) -> None:
         """Drop the records that a consumer has asked for again, and cannot get."""
+        self.abandoned = tuple(RecordSet(self.pending).between(offset, inf)) or self.abandoned
         self.pending = sorted(RecordSet(self.pending).between(0, offset))
 
     def _go_to(self, reading: Reading, offset: Offset) -> None:
@@ -365,7 +369,10 @@ class Trail:
             self._add_skip(max(origin, log_end), move, "beyond-end")
 
     def confirm(self, offset: Offset, producer_id: ProducerId | None = None) -> None:
-        """Confirm the pending records that a commit passes."""
+        """Confirm the pending records that a commit passes, and abandoned ones if it can mean only those."""
+        if not self.start <= offset <= self.end and any(start < offset <= end for start, end, _ in self.abandoned):
+            late = RecordSet(self.abandoned).between(self.known_from, offset)
+            self.pending = sorted(RecordSet(self.pending) | late)
         pending = self.pending
         while pending and pending[0][0] < offset and self.has_position:
             start, end, epoch = heappop(pending)

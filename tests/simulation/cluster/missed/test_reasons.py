@@ -190,6 +190,21 @@ async def test_later_commit_of_the_same_consumer_ends_that_doubt(s):
 
 
 @simulated
+async def test_commit_after_a_reset_confirms_the_record_that_the_application_was_holding(s):
+    await s.cluster.produce("orders", ["old"] * 2)
+    async with consumer(s, "orders", auto_offset_reset="earliest") as service:
+        await consume(service)
+        held = await service.getone()
+        service.pause(FIRST)
+        await s.cluster.produce("orders", ["new"] * 2)
+        await delete_records(s, 3)
+        service.subscribe(["orders"])
+        await service.getone()
+        await service.commit({FIRST: held.offset + 1})
+        assert [each[:2] for each in missed(s)] == [(2, 3)]
+
+
+@simulated
 async def test_aborted_commit_confirms_nothing_and_markers_are_no_records(s):
     async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, transactional_id="t") as producer:
         for end in (producer.commit_transaction, producer.abort_transaction, producer.commit_transaction):
