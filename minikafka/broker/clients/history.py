@@ -25,9 +25,9 @@ from minikafka.core.base.event_reasons import RebalanceReason
 from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.broker.clients.commit_follower import Commit, CommitFollower
 
 if TYPE_CHECKING:
-    from minikafka.broker.clients.commit_follower import CommitFollower
     from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
     from minikafka.broker.clients.fetch_follower import FetchFollower
     from minikafka.broker.clients.group_history import GroupHistory, KnownMember
@@ -92,8 +92,6 @@ class ClientHistory:
 
     @cached_property
     def _commits(self) -> CommitFollower:
-        from minikafka.broker.clients.commit_follower import CommitFollower
-
         return CommitFollower(self.ledger, self._log_end)
 
     # --- questions ---
@@ -419,8 +417,6 @@ class ClientHistory:
         image: MetadataImage,
     ) -> None:
         """Note an offset that a coordinator has accepted. The member id is empty outside a membership."""
-        from minikafka.broker.clients.commit_follower import Commit
-
         partition = TopicPartition(record.topic, record.partition)
         if record.value is None or image.partition(partition) is None:
             return
