@@ -7,7 +7,8 @@ OAuthBearerUnsecuredValidatorCallbackHandler, BrokerJwtValidator; KIP-255, KIP-7
 from __future__ import annotations
 
 import json
-from base64 import urlsafe_b64decode, urlsafe_b64encode
+from base64 import urlsafe_b64encode
+from binascii import URLSAFE_BASE64_ALPHABET, a2b_base64
 from collections.abc import Callable, Collection, Sequence
 from typing import Any, TypeAlias
 
@@ -126,7 +127,7 @@ def decode_base64url(text: str) -> bytes:
     Raises:
         ValueError: the text is malformed.
     """
-    return urlsafe_b64decode(text + "=" * (-len(text) % 4))
+    return a2b_base64(text + "=" * (-len(text) % 4), alphabet=URLSAFE_BASE64_ALPHABET, strict_mode=True)
 
 
 def _parse_token(

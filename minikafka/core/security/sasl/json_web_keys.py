@@ -36,6 +36,7 @@ _ALGORITHMS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 _PUBLIC_FIELDS = ("kty", "crv", "n", "e", "x", "y")
 _RSA_BITS_MIN = 2048
 _NAMES_OF_KEYS = ("kid", "x5t", "x5t#S256")
+_TO_URL_SAFE = str.maketrans("+/", "-_")
 
 
 def build_signature_verifier(key_set: bytes | str) -> SignatureCheck:
@@ -103,7 +104,8 @@ def _load_verification_key(fields: Any) -> tuple[Any, tuple[str, ...]] | None:
             # jose4j accepts a coordinate with more or fewer leading zeros; PyJWT does not.
             size = (int(fields["crv"].removeprefix("P-")) + 7) // 8
             for name in ("x", "y"):
-                number = int.from_bytes(decode_base64url(fields[name]))
+                # A key in the standard alphabet has only one meaning, so it is accepted too.
+                number = int.from_bytes(decode_base64url(str.translate(fields[name], _TO_URL_SAFE)))
                 public[name] = base64url_encode(number.to_bytes(size)).decode()
         key = jwt.PyJWK(public, algorithms[0]).key
     except jwt.PyJWTError, ValueError, KeyError, TypeError, AttributeError, OverflowError:
