@@ -19,8 +19,8 @@ SENTENCES = {
     ("broker", "heartbeat"): r"broker {broker} was fenced: no heartbeat for [\d.]+ s",
     ("broker", "shutdown"): r"broker {broker} was fenced: it is shutting down",
     ("broker", "unfenced"): r"broker {broker} was unfenced",
-    ("controller", "timeout"): r"broker {broker} became the controller .*lost contact",
-    ("controller", "resignation"): r"broker {broker} became the controller .*resigned",
+    ("controller", "timeout"): r"(?:broker|controller) {broker} became the (?:active )?controller .*lost contact",
+    ("controller", "resignation"): r"(?:broker|controller) {broker} became the (?:active )?controller .*resigned",
     ("isr", "heartbeat"): r"orders-0.*: broker {broker} left the ISR.*: no heartbeat",
     ("isr", "shutdown"): r"orders-0.*: broker {broker} left the ISR.*: controlled shutdown",
     ("isr", "caught_up"): r"orders-0.*: broker {broker} joined the ISR.*: caught up",
@@ -59,7 +59,7 @@ class History:
     def expect_fault_with_role(self, role):
         if self._events is not None:
             fault = next(event for event in self._events if event.kind in ("fault", "partition"))
-            assert role in str(fault)
+            assert re.search(role, str(fault))
 
 
 async def failover(stage, history, fault):
@@ -82,7 +82,7 @@ async def new_controller(stage, history, fault):
     former = await stage.controller()
     await stage.inject(fault, former)
     successor = await stage.controller(other_than=former)
-    history.expect_fault_with_role("the controller")
+    history.expect_fault_with_role("the (active )?controller")
     await history.expect("controller", "resignation" if fault == "stop" else "timeout", successor)
 
 

@@ -88,9 +88,9 @@ def test_topic_of_another_program_fails_no_test(pytester: pytest.Pytester, monke
     pytester.makepyfile(UNRELATED)
     with Cluster(brokers=1) as cluster:
         monkeypatch.setattr("builtins.cluster_of_the_outer_test", cluster, raising=False)
-        result = pytester.runpytest_inprocess(
-            *OPTIONS, "-Werror::UserWarning", f"--kafka-bootstrap={cluster.bootstrap_servers}"
-        )
+        # The outer run has imported Hypothesis without rewriting its asserts.
+        warnings = ("-Werror::UserWarning", "-Wignore::pytest.PytestAssertRewriteWarning")
+        result = pytester.runpytest_inprocess(*OPTIONS, *warnings, f"--kafka-bootstrap={cluster.bootstrap_servers}")
     result.assert_outcomes(passed=3)
     result.stdout.fnmatch_lines(["The new topic 'other' stays*"])
 
