@@ -276,6 +276,8 @@ class Trail:
         """Follow a reading that was under way before a commit tied it to the group."""
         if not self.sent and past.former_positions is not None:
             self._add_skip(0, move._replace(offset=reading.first_offset), "recreated")
+        elif past.committed is not None and not predecessors:
+            self._explain_jump(max(past.committed, self.highest), move._replace(offset=reading.first_offset), past)
         if claim.consumer is not self.consumer:
             self.pending, self.highest = [], move.offset
         self.lowest = 0
