@@ -129,7 +129,7 @@ async def test_client_that_only_inspects_a_group_is_no_likely_cause(s):
 
 
 @simulated
-async def test_group_without_offsets_is_not_said_to_have_no_lag(s):
+async def test_group_without_committed_offsets_does_not_show_a_lag_of_zero(s):
     await s.cluster.produce("orders", b"x")
     assert str(s.cluster.group("billing")) == "group billing: Dead, 0 members, no committed offsets"
 

@@ -149,7 +149,7 @@ def test_acked_has_every_acknowledged_record_and_never_mistakes_an_unknown_for_n
     assert "check_invariants=False" in str(error)
 
 
-def test_converged_without_invariants_names_that_option_instead_of_a_broken_cluster():
+def test_converged_fails_and_names_the_option_if_check_invariants_is_off():
     async def scenario(s):
         await s.converged()
 

@@ -182,7 +182,7 @@ async def test_commit_that_may_belong_to_a_deleted_topic_is_uncertain_and_fails_
 
 
 @simulated
-async def test_later_commit_of_the_same_consumer_ends_that_doubt(s):
+async def test_second_commit_in_a_recreated_topic_confirms_the_earlier_records(s):
     async with consumer(s, auto_offset_reset="earliest") as service:
         await commit_two_of_five_in_a_new_topic(s, service)
         await consume(service)

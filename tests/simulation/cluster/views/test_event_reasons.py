@@ -211,7 +211,7 @@ def test_manual_lists_every_reason():
 
 
 @sim.test(seeds=1, controllers=1)
-async def test_sentences_do_not_call_a_dedicated_controller_a_broker(s):
+async def test_event_texts_do_not_call_a_dedicated_controller_a_broker(s):
     s.cluster.events.clear()
     s.broker(4).crash()
     await s.cluster.restart(4)
