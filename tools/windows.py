@@ -65,7 +65,11 @@ def install_python() -> None:
     shutil.rmtree(HOME, ignore_errors=True)
     create = ["micromamba", "create", "--yes", "--prefix", str(BASE)]
     source = ["--platform", "win-64", "--override-channels", "--channel", "conda-forge"]
-    subprocess.run([*create, *source, f"python={PYTHON}"], check=True, stdout=subprocess.DEVNULL)
+    if subprocess.run([*create, *source, f"python={PYTHON}"], check=False, stdout=subprocess.DEVNULL).returncode:
+        sys.exit(
+            f"make windows has run no test, because micromamba cannot install CPython {PYTHON} for Windows. "
+            "If the lines above say that the package does not exist, run it again when conda-forge has a build."
+        )
     shutil.rmtree(BASE / "lib", ignore_errors=True)  # Wine would take it for `Lib`
     (BASE / "DLLs" / "_wmi.pyd").unlink()  # it ends Wine 8; `platform` works without it
     definition = HOME / "bcryptprimitives.def"
