@@ -111,7 +111,8 @@ class OauthProviderKeys:
         if data == self._data:
             return
         try:
-            self._check = build_signature_verifier(decode_text_file(data))
+            # An empty set is a mistake at the start. Later, it means that the provider has revoked all its keys.
+            self._check = build_signature_verifier(decode_text_file(data), may_be_empty=self._check is not None)
             self._data = data
         except ValueError as error:
             hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""

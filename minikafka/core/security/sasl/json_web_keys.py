@@ -39,8 +39,11 @@ _NAMES_OF_KEYS = ("kid", "x5t", "x5t#S256")
 _TO_URL_SAFE = str.maketrans("+/", "-_")
 
 
-def build_signature_verifier(key_set: bytes | str) -> SignatureCheck:
+def build_signature_verifier(key_set: bytes | str, *, may_be_empty: bool = False) -> SignatureCheck:
     """Return a check with the keys of a JSON web key set. Unusable keys are left out.
+
+    Args:
+        may_be_empty: accept a set without a key for signatures, and reject every token then.
 
     Raises:
         ConfigError: the key set is malformed, or has no key for signatures.
@@ -51,7 +54,7 @@ def build_signature_verifier(key_set: bytes | str) -> SignatureCheck:
         form = 'it must be JSON like {"keys": [...]}'
         raise ConfigError(f"the JSON web key set is malformed: {form}") from error
     keys = [(jwk, *loaded) for jwk in given if (loaded := _load_verification_key(jwk))]
-    if not keys:
+    if not keys and not may_be_empty:
         raise ConfigError("the JSON web key set has no public key for signatures: RSA, EC or OKP")
 
     def verify_signature(header: dict[str, Any], signed: bytes, signature: bytes) -> None:

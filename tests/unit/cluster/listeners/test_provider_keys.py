@@ -62,6 +62,15 @@ def test_jwks_url_under_any_config_prefix_requires_signed_tokens(tmp_path: Path,
         assert not accepts_password(servers, "app", "secret")
 
 
+def test_emptied_key_set_revokes_its_keys_and_a_malformed_one_does_not(tmp_path: Path) -> None:
+    provider, path = Provider(), tmp_path / "keys.json"
+    path.write_text(provider.key_set)
+    with Cluster(1, EXPECTED | {URL: path.as_uri()}, security="sasl_plaintext") as cluster:
+        for text, is_accepted in (("{", True), ('{"keys": []}', False), (provider.key_set, True)):
+            path.write_text(text)
+            assert accepts_token(cluster.bootstrap_servers, provider.token()) is is_accepted
+
+
 def test_oauth_audience_and_issuer_checks_can_be_disabled(tmp_path: Path) -> None:
     """Releases before 4.4 need no config for that, and reject tokens with an audience."""
     provider, path = Provider(), tmp_path / "keys.json"
