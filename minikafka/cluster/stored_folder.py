@@ -27,7 +27,7 @@ def open_folder(brokers: Brokers, voter_count: int | None, security: ClusterSecu
     _inherit_configs(brokers, files.path, security, is_new=not stored.runs)
     _inherit_nodes(brokers, stored)
     log_config = LogConfig.resolve(brokers.configs[brokers.ids[0]])
-    brokers.loss_file = LossFile(files.path, brokers.losses, stored.runs, files.emptied, log_config)
+    brokers.loss_file = LossFile(files, brokers.losses, log_config)
 
 
 def _inherit_configs(brokers: Brokers, folder: Path, security: ClusterSecurity | None, *, is_new: bool) -> None:

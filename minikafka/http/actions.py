@@ -9,8 +9,8 @@ from typing import Any
 from msgspec.structs import asdict
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, NOT_FOUND, HttpError, bad_request
+from minikafka.cluster.brokers import UnknownEndpoint
 from minikafka.cluster.client.admin_client import refuse_protected_topic
-from minikafka.cluster.faults.network_faults import UnknownEndpoint
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.overview import topic_state
 from minikafka.core.base.errors import ErrorCode

@@ -10,6 +10,7 @@ from types import TracebackType
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
+from minikafka.core.base.words import name_controllers
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.acked_losses import AckedLoss, first_acked_loss
@@ -78,7 +79,10 @@ class FailedRun:
     def summarize_error(self, error: BaseException) -> str:
         """Return what went wrong, in one line."""
         sentence = one_line_error_summary(error)
-        if isinstance(error, Violation) and NONE_WORKS in self._standstill:
+        if not isinstance(error, Violation):
+            return sentence
+        sentence = name_controllers(sentence, brokers_of(self.simulation.cluster).controller_ids)
+        if NONE_WORKS in self._standstill:
             rule = f" ({error.name})"
             return f"{sentence.removesuffix(rule)}, because {NONE_WORKS}{rule}"
         return sentence
@@ -118,7 +122,8 @@ class FailedRun:
 
     def _reasons_for_no_progress(self) -> list[str]:
         """Return why the cluster is stuck, except for broker faults that the story shows."""
-        in_story = [f"broker {broker} " for broker in self._down if self.recorder is not None]
+        brokers = brokers_of(self.simulation.cluster)
+        in_story = [f"{brokers.name_of(broker)} " for broker in self._down if self.recorder is not None]
         reasons = [
             line
             for line in self._standstill
@@ -131,9 +136,10 @@ class FailedRun:
     ) -> list[str]:
         steps = () if self.recorder is None else self.recorder.steps
         down = self._down if is_cluster_stuck else ()
-        return describe_relevant_steps(
+        lines = describe_relevant_steps(
             steps, subject, closing_lines, down=down, names=dict(self._record_display_names(subject))
         )
+        return [name_controllers(line, brokers_of(self.simulation.cluster).controller_ids) for line in lines]
 
     def _record_display_names(self, subject: Subject) -> Iterator[tuple[tuple[TopicPartition, Offset], str]]:
         """Yield the value of the subject's record as its name, if the value is short text."""

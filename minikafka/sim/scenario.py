@@ -138,7 +138,10 @@ class Result:
             record = None if subject.partition is None else (subject.partition, subject.offset)
         elif self._run is not None and (loss := self._run.loss) is not None:
             record = loss.partition, loss.record.offset
-        return render_run_as_html(self.recorder.steps, heading, text=self.sentence, record=record)
+        controllers = () if self._run is None else brokers_of(self._run.simulation.cluster).controller_ids
+        return render_run_as_html(
+            self.recorder.steps, heading, text=self.sentence, record=record, controllers=controllers
+        )
 
     @property
     def sentence(self) -> str:

@@ -30,6 +30,7 @@ from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.words import name_controllers
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CrashMode, ElectLeader, FailedStart, Fault, Restart, Stop
 from minikafka.sim.checks import UserCheck, require_model_image
@@ -417,7 +418,8 @@ class Simulation:
     def standstill(self) -> list[str]:
         """Return the cluster's current problems, one per line."""
         troubles = {broker.id: broker.trouble for broker in self._brokers.values()}
-        return describe_cluster_problems(troubles, self.invariants.model, self.hosting.severed_links())
+        lines = describe_cluster_problems(troubles, self.invariants.model, self.hosting.severed_links())
+        return [name_controllers(line, brokers_of(self.cluster).controller_ids) for line in lines]
 
     # --- records and checks ------------------------------------------------------------------
 

@@ -220,3 +220,10 @@ def _is_same_file(descriptor: int, path: Path) -> bool:
     with suppress(FileNotFoundError):
         return os.path.samestat(os.fstat(descriptor), path.stat())
     return False
+
+
+def has_rebooted_since_change(path: Path) -> bool:
+    """Return True if the system has started after a file was last written."""
+    import psutil
+
+    return float(psutil.boot_time()) > path.stat().st_mtime

@@ -151,7 +151,8 @@ class _BrokerProcesses:
         effect = fault.effect()
         if bool(effect.starts) == (broker in self._running):
             state = "running" if broker in self._running else "not running"
-            raise ExperimentFailed(f"{fault.name} is impossible: broker {broker} is {state}")
+            role = "broker" if broker <= self._plan.brokers else "controller"
+            raise ExperimentFailed(f"{fault.name} is impossible: {role} {broker} is {state}")
         if effect.starts:
             await self._start_broker(broker)
         elif not effect.exits:

@@ -277,8 +277,14 @@ class RequestLog(Sequence[RecordedRequest]):
     of idle clients, and all others. So an idle consumer's heartbeats never displace a write or a commit.
     """
 
-    def __init__(self, journal: RequestJournal, topic_name: Callable[[UUID], str | None]) -> None:
+    def __init__(
+        self,
+        journal: RequestJournal,
+        topic_name: Callable[[UUID], str | None],
+        require_known_node: Callable[[int], None],
+    ) -> None:
         self._journal = journal
+        self._require_known_node = require_known_node
         self._topic_name = topic_name
 
     def __len__(self) -> int:
@@ -320,7 +326,7 @@ class RequestLog(Sequence[RecordedRequest]):
             faulted: return only the requests that a fault rule changed.
 
         Raises:
-            ValueError: there is no such API.
+            ValueError: there is no such API or broker.
             RuntimeError: no request in the log matches, but the log has dropped one that did.
         """
         wanted = _Filter(None if api is None else parse_api_key(api), client_id, topic, broker)
@@ -340,6 +346,8 @@ class RequestLog(Sequence[RecordedRequest]):
                 f"no request in the log matches, but the log keeps only the newest requests, and has dropped {problem}. "
                 "Ask earlier, or call requests.clear() before the requests that you want to find"
             )
+        if not found and broker is not None:
+            self._require_known_node(broker)
         return found
 
     def _describe_dropped_match(self, section: JournalSection, wanted: _Filter) -> str | None:

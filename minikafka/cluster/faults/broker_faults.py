@@ -252,7 +252,7 @@ class BrokerFaults:
 
     def _require_down(self, broker: int, known_brokers: Container[int]) -> None:
         if broker in self._brokers.nodes:
-            raise WrongBrokerState(f"broker {broker} is running; stop it first")
+            raise WrongBrokerState(f"{self._brokers.name_of(broker)} is running; stop it first")
         if broker not in known_brokers:
             raise RuntimeError(f"there is no broker {broker}")
 

@@ -5,15 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import TypeAlias
 
-from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.brokers import Brokers, UnknownEndpoint
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.faults import Disconnect, DropConnects, DropIdle, Ending, Endpoint, Heal, NetworkPartition, SetLink
 
 Endpoints: TypeAlias = Endpoint | Iterable[Endpoint]
-
-
-class UnknownEndpoint(ValueError):
-    """A fault names a broker or a client that does not exist."""
 
 
 @with_argument_type_checks

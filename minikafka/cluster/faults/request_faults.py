@@ -43,6 +43,7 @@ class RequestFaults:
         seeds: Seeds,
         view: ClusterView,
         brokers: Callable[[], Sequence[int]],
+        require_known_node: Callable[[int], None],
         events: EventHistory,
         run: Callable[..., Any] = lambda function, *args: function(*args),
     ) -> None:
@@ -50,12 +51,15 @@ class RequestFaults:
         self._seeds = seeds
         self._view = view
         self._brokers = brokers
+        self._require_known_node = require_known_node
         self._events = events
         self._run = run
 
     def on(self, run: Callable[..., Any]) -> RequestFaults:
         """Return these rules for other threads; `run` calls a function in the event loop."""
-        return RequestFaults(self._traffic, self._seeds, self._view, self._brokers, self._events, run)
+        return RequestFaults(
+            self._traffic, self._seeds, self._view, self._brokers, self._require_known_node, self._events, run
+        )
 
     def add(self, rule: FaultRule) -> ActiveFault:
         """Apply a rule to future requests.
@@ -103,7 +107,7 @@ class RequestFaults:
         """Return the log of client requests."""
         from minikafka.broker.requests.request_log import RequestLog
 
-        return RequestLog(self._traffic.journal, self._topic_name)
+        return RequestLog(self._traffic.journal, self._topic_name, self._require_known_node)
 
     def _topic_name(self, topic_id: UUID) -> str | None:
         """Return the name of a topic, or None if the topic no longer exists."""

@@ -69,6 +69,7 @@ class Succession(NamedTuple):
     Args:
         standings: those of the replicas before that.
         has_elr: the cluster has eligible leader replicas (KIP-966).
+        weak_end: from this offset on, all records of `previous` were written with acks=all.
     """
 
     previous: BrokerId
@@ -79,6 +80,7 @@ class Succession(NamedTuple):
     standings: Mapping[BrokerId, Standing]
     harms: Harms
     has_elr: bool
+    weak_end: Offset
 
     @property
     def successor_end(self) -> Offset:
@@ -144,7 +146,9 @@ class Succession(NamedTuple):
         if self.replica_count == 1:
             return ["a replication factor of 3"]
         needed = max(len(self._holders(offset)), 1) + 1
-        return [_ACKS, f"min.insync.replicas={needed}"] if needed <= self.replica_count else []
+        if needed > self.replica_count:
+            return []
+        return [*([_ACKS] if offset < self.weak_end else []), f"min.insync.replicas={needed}"]
 
     def _holders(self, offset: Offset) -> list[BrokerId]:
         return [broker for broker, standing in self.standings.items() if offset < standing.end]

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from minikafka.core.base.ids import Offset, TopicId
     from minikafka.core.groups.committed_offsets import OffsetTable
     from minikafka.core.log.storage import Storage
+    from minikafka.core.log.stored_watermarks import StoredWatermark
     from minikafka.core.metadata.image import MetadataImage, PartitionImage
 
 KEPT_BYTES_MAX = 64 << 20
@@ -155,6 +156,8 @@ class ClusterLosses(LeaderWatch):
         known = self._leaderships.get(partition)
         if known is not None:
             losses, leadership = known
+            if acks != -1:
+                leadership.weak_end = partition.log.log_end_offset
             if acks == 1:
                 leadership.promise(partition.log.last_appended_batch)
             if losses.follows_writes:
@@ -269,15 +272,31 @@ class ClusterLosses(LeaderWatch):
         for state in saved:
             self._losses_of(state.topic_id, state.partition).load(state)
 
-    def on_stored_start(self, emptied: Collection[int], known: Collection[tuple[TopicId, int]]) -> None:
-        """Note the partitions that were only in emptied directories, unless their last leader is `known`."""
+    def on_stored_start(
+        self,
+        doubts: Mapping[int, str],
+        watermarks: Collection[Mapping[str, StoredWatermark]],
+        known: Collection[tuple[TopicId, int]],
+    ) -> None:
+        """Note the partitions that may have lost records, unless their last leader is `known`.
+
+        Args:
+            doubts: for each broker whose files may lack records, the reason.
+            watermarks: those that each broker had stored before this start, by the name of the log.
+        """
         image = self._view.commits.newest_image()
         assert image is not None
         self._forget_deleted_topics(image)
         for topic, number, state in all_partitions(image):
-            if (topic.topic_id, number) not in known and all(replica in emptied for replica in state.replicas):
+            reason = next((doubts[replica] for replica in state.replicas if replica in doubts), None)
+            stored = (each.get(f"{topic.name}-{number}") for each in watermarks)
+            committed = max((each.offset for each in stored if each and each.topic_id == topic.topic_id), default=0)
+            if (latest := self.latest_log(topic.topic_id, number)) and latest.log.log_end_offset < committed:
+                reason = f"its log ends before offset {committed}, which was its high watermark"
+            if reason and (topic.topic_id, number) not in known:
                 self.unknown[topic.topic_id, number] = (
-                    f"had no other replica than {faults.named(state.replicas)}, whose folder was empty at the start"
+                    f"may have lost records before this start, because {reason}, "
+                    "and the last run has not stored what it had acknowledged"
                 )
 
     # --- snapshots ---

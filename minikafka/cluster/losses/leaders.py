@@ -42,6 +42,10 @@ class Leaders:
         """Put a leader that has just started in its place."""
         self._replica_count = replica_count
         former = self.latest
+        # Only the former leader knows how the records that this one begins with were written.
+        end = leadership.log.log_end_offset
+        is_known = former is not None and former.shared_end(leadership.log) >= end
+        leadership.weak_end = min(former.weak_end, end) if former is not None and is_known else end
         if former is not None and self.is_outdated(leadership):
             leadership.disown(leadership.promises())
             self._replace(leadership, former)
@@ -103,4 +107,5 @@ class Leaders:
             standings=self.standings,
             harms=self._cluster.harms,
             has_elr=self._cluster.has_elr(),
+            weak_end=former.weak_end,
         )

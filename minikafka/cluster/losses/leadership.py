@@ -35,6 +35,7 @@ class Leadership:
         has_ended: the leader has resigned, or its process has ended.
         blanks: the offsets for which its log has placeholders or gaps instead of damaged records.
         succession: how it was replaced; None for the latest leader.
+        weak_end: from this offset on, all records in its log are known to have been written with acks=all.
     """
 
     __slots__ = (
@@ -48,6 +49,7 @@ class Leadership:
         "epoch",
         "has_ended",
         "succession",
+        "weak_end",
     )
 
     def __init__(self, broker: BrokerId, epoch: LeaderEpoch, batches: LeaderLog) -> None:
@@ -57,6 +59,7 @@ class Leadership:
         self.has_ended = False
         self.blanks = NO_OFFSETS
         self.succession: Succession | None = None
+        self.weak_end: Offset = 0
         self._compared = NO_OFFSETS  # the promises that were passed on, or counted as lost
         self._acked: deque[range] | None = None  # accepted with acks=1, and perhaps not committed yet
         self._inherited_end = self._replaced_at = 0

@@ -3,12 +3,15 @@
 The next start compares its leaders with these, as if the cluster had kept running. Only that start may use
 the file, because a run that was killed, or that of an earlier release, leaves an outdated one behind.
 
+A kill alone loses nothing, because the system has all that the brokers have written. If the files may have lost
+records as well, the next start has nothing to compare them with, and says that it cannot list the losses.
+
 The structs are the stored format. Give a new field a default, and never change the meaning of one.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Annotated, Literal
 from uuid import UUID
 
@@ -25,6 +28,7 @@ from minikafka.cluster.losses.lost_batches import LostBatch
 from minikafka.cluster.losses.lost_markers import UnmarkedBatch
 from minikafka.cluster.losses.partition_losses import SavedPartition
 from minikafka.cluster.nodes.data_directory import JSON_DAMAGE, refuse_directory_on_os_error, replace_file_durably
+from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE, FileHosting
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -35,7 +39,9 @@ from minikafka.core.log.files.aborted_transactions import AbortedTransaction
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import ProducerEntry
 from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.log.stored_watermarks import StoredWatermark, read_watermarks
 from minikafka.core.records.batch import Batch, check_crc, split_batches
+from minikafka.system import has_rebooted_since_change
 from minikafka.unpatched.files import Path
 
 if TYPE_CHECKING:
@@ -45,6 +51,7 @@ if TYPE_CHECKING:
 logger = BrokerLogger(__name__)
 
 LOSS_FILE = "losses.json"
+_NO_RUN = -1
 
 _Number = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 _Ranges = list[tuple[_Number, _Number]]
@@ -84,6 +91,7 @@ class _Leader(Struct, omit_defaults=True):
     unreplicated_markers: dict[int, int] = {}
     aborted: list[tuple[int, int, int, int]] = []
     batches: list[tuple[_Number, _Number, bytes]] = []
+    weak_end: _Number | None = None
 
 
 class _Partition(Struct, omit_defaults=True):
@@ -109,6 +117,8 @@ class _Stored(Struct):
         keeps_list: the next start lists the losses of this run, too.
         emptied: the brokers whose folders were empty at a start that has failed.
         unknown: the partitions whose losses cannot be listed, with the reason.
+        doubts: the brokers whose files may lack records that `partitions` does not show, with the reason.
+            A later run can use these, too.
     """
 
     run: int
@@ -117,6 +127,7 @@ class _Stored(Struct):
     emptied: list[int] = []
     unknown: list[tuple[UUID, int, str]] = []
     partitions: list[_Partition] = []
+    doubts: dict[int, str] = {}
 
 
 def keep_list_for_next_start(folder: str) -> None:
@@ -132,24 +143,28 @@ class LossFile:
     """Carries the losses from the last run to this one, and on. Create it before a broker runs.
 
     Args:
-        last_run: the number of earlier starts.
-        emptied: the brokers whose folders are empty, although they have run.
         config: any config, for the logs that stand for those of the last run.
 
     Raises:
         DataDirectoryRefused: the file cannot be read.
     """
 
-    def __init__(
-        self, folder: Path, losses: ClusterLosses, last_run: int, emptied: Iterable[int], config: LogConfig
-    ) -> None:
-        self._file = folder / LOSS_FILE
+    def __init__(self, files: FileHosting, losses: ClusterLosses, config: LogConfig) -> None:
+        self._file = files.path / LOSS_FILE
         self._losses = losses
         self._has_started = False
-        stored = _read(self._file)
-        if stored is None or stored.run != last_run:
+        self._harmed: dict[int, str] = {}
+        last_run = files.stored.runs
+        stored = _read(self._file) or _Stored(_NO_RUN)
+        self._doubts = stored.doubts
+        self._watermarks: list[Mapping[str, StoredWatermark]] = []
+        if stored.run != last_run:
             stored = _Stored(last_run)
-        self._emptied = sorted({*stored.emptied, *emptied})
+            self._watermarks = [read_watermarks(files.storage(broker)) for broker in files.stored.racks]
+            if last_run and has_rebooted_since_change(files.path / CLUSTER_FILE):  # each start writes that file
+                self._doubts |= dict.fromkeys(files.stored.racks, "the machine has restarted")
+        self._emptied = sorted({*stored.emptied, *files.emptied})
+        self._doubts |= {broker: f"the folder of broker {broker} was empty" for broker in self._emptied}
         try:
             saved = [_load_partition(each, config, keeps_list=stored.keeps_list) for each in stored.partitions]
         except (KafkaError, ValueError) as error:
@@ -158,22 +173,34 @@ class LossFile:
         if stored.keeps_list:
             losses.unknown = {(topic_id, number): reason for topic_id, number, reason in stored.unknown}
         self._known = {(each.topic_id, each.partition) for each in stored.partitions}
+        self._earlier_faults = losses.fault_count
 
     def on_replicas_started(self) -> None:
-        """Account for the emptied folders, now that the metadata is known."""
-        self._losses.on_stored_start(self._emptied, self._known)
-        self._emptied, self._known = [], set()
+        """Account for the files that may lack records, now that the metadata is known."""
+        self._losses.on_stored_start(self._doubts, self._watermarks, self._known)
+        self._emptied, self._known, self._doubts, self._watermarks = [], set(), {}, []
+
+    def note_harmed_disks(self) -> None:
+        """Store which disks the faults of this run have harmed, in case the process is killed before `save`."""
+        doubts = {
+            broker: f"a fault has harmed the disk of broker {broker}"
+            for broker, harms in self._losses.harms.items()
+            if any(harm != "killed" and number > self._earlier_faults for harm, number in harms.items())
+        }
+        if doubts != self._harmed:
+            self._harmed = doubts
+            self._write(_Stored(_NO_RUN, doubts=self._doubts | doubts))
 
     def on_started(self) -> None:
         """Note that users can see this run's losses, so the next run need not list them."""
         self._has_started = True
 
     def save(self, run: int) -> None:
-        """Write the file. A failure is only logged, because it must not keep the brokers from stopping."""
+        """Write what the leaders have promised."""
         losses = self._losses
         room = _Room()
         states = losses.states()
-        if self._emptied:  # the leaders of a failed start say nothing about what the folders had
+        if self._doubts:  # the leaders of a failed start say nothing about what the folders had
             states = [each for each in states if (each.topic_id, each.partition.partition) in self._known]
         stored = _Stored(
             run=run,
@@ -182,7 +209,12 @@ class LossFile:
             emptied=self._emptied,
             unknown=[(*key, reason) for key, reason in losses.unknown.items()],
             partitions=[_store_partition(each, room) for each in states],
+            doubts=self._doubts,
         )
+        self._write(stored)
+
+    def _write(self, stored: _Stored) -> None:
+        """Replace the file. A failure is only logged, because it must not keep the brokers from stopping."""
         try:
             if self._file.parent.exists():
                 replace_file_durably(self._file, msgspec.json.encode(stored))
@@ -281,6 +313,7 @@ def _store_leader(latest: Leadership, room: _Room) -> _Leader:
         transaction_starts={producer: entry.transaction_start for producer, entry in log.producers.entries.items()},
         unreplicated_markers=log.producers.transactions.unreplicated,
         aborted=list(log.producers.transactions.aborted),
+        weak_end=latest.weak_end,
         batches=[each for part in endangered for each in room.take(latest.batches.read(part.start, part.stop))],
     )
 
@@ -297,6 +330,7 @@ def _load_leader(stored: _Leader, log: PartitionLog) -> Leadership:
     pieces = [Piece(start, end, _load_batch(data)) for start, end, data in stored.batches]
     leadership = Leadership(stored.broker, stored.epoch, LeaderLog.of_earlier_run(log, pieces, stored.compacted_end))
     leadership.inherit(stored.committed_end, _load_ranges(stored.acked))
+    leadership.weak_end = stored.end if stored.weak_end is None else stored.weak_end
     leadership.blanks = _load_ranges(stored.blanks)
     return leadership
 

@@ -46,7 +46,7 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
     image = brokers.view.commits.newest_image()
     if image is None:
         return []
-    lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses, brokers.clients.writes.latest))
+    lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses))
     missed = lines_or_error("missed records", lambda: describe_missed_records(brokers, _group_names(brokers)))
     found = [*missed, *_describe_repeats_and_order(brokers)]
     lines += [line for line in found if isinstance(line, Cause)]
@@ -102,7 +102,7 @@ def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
     starts, now_ms = latest_starts(brokers.clients), brokers.hosting.clock.unadvanced_monotonic_ms()
     about_groups = describe_group_starts(starts)
     about_groups += describe_unjoined_groups(
-        connections, [*brokers.clients.ledger.groups, *(group for group, _ in members)]
+        connections, [*brokers.clients.ledger.groups, *(group for group, _ in members)], brokers.traffic.journal
     )
     about_clients = ClientReport(all_clients, starts, members, removals, now_ms).lines(_CLIENTS_MAX)
     expiries = describe_expiries(tuple(brokers.events.events), starts, connections)

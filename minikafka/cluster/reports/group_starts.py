@@ -7,24 +7,26 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.history import ClientHistory
+from minikafka.broker.requests.request_journal import RequestJournal, entries_of
+from minikafka.broker.requests.request_log import Exchange, RecordedRequest
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
 from minikafka.cluster.reports.summary import Cause
 from minikafka.core.base.ids import Offset
 from minikafka.core.base.words import name_some
+from minikafka.core.wire.versions import ApiKey
 
-_GROUP_ADMIN_APIS = frozenset(
-    {
-        "AlterShareGroupOffsets",
-        "ConsumerGroupDescribe",
-        "DeleteGroups",
-        "DeleteShareGroupOffsets",
-        "DescribeGroups",
-        "DescribeShareGroupOffsets",
-        "OffsetDelete",
-        "ShareGroupDescribe",
-        "StreamsGroupDescribe",
-    }
-)
+_GROUP_FIELDS: dict[int, str] = {
+    ApiKey.ALTER_SHARE_GROUP_OFFSETS: "group_id",
+    ApiKey.CONSUMER_GROUP_DESCRIBE: "group_ids",
+    ApiKey.DELETE_GROUPS: "groups_names",
+    ApiKey.DELETE_SHARE_GROUP_OFFSETS: "group_id",
+    ApiKey.DESCRIBE_GROUPS: "groups",
+    ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: "groups",
+    ApiKey.OFFSET_DELETE: "group_id",
+    ApiKey.SHARE_GROUP_DESCRIBE: "group_ids",
+    ApiKey.STREAMS_GROUP_DESCRIBE: "group_ids",
+}
+"""The requests that only an admin client sends, each with the field that names its groups."""
 
 
 def latest_starts(history: ClientHistory) -> list[Claim]:
@@ -73,17 +75,31 @@ def _explain_start(claim: Claim) -> tuple[Offset | None, str]:
     return offset, had
 
 
-def describe_unjoined_groups(connections: Sequence[ConnectionActivity], known_groups: Iterable[str]) -> Iterator[str]:
+def describe_unjoined_groups(
+    connections: Sequence[ConnectionActivity], known_groups: Iterable[str], journal: RequestJournal
+) -> Iterator[str]:
     """Yield a line for each group whose coordinator a client has looked up, and that none has used."""
     used = {*known_groups, *(group for connection in connections for group in connection.facts.consumers)}
     # An admin client also looks up the coordinator, and then sends its request on another connection.
-    admins = {each.client_id for each in connections if not _GROUP_ADMIN_APIS.isdisjoint(each.last_requests)}
+    latest = (entry for connection in connections for entry in connection.facts.last_exchanges.values())
+    administered = set(_administered_groups(map(Exchange._make, (*latest, *entries_of(journal.sections)))))
     for connection in connections:
-        for group in connection.looked_up_groups if connection.id and connection.client_id not in admins else ():
-            if group not in used and not connection.fetched and connection.transactional_id is None:
+        for group in connection.looked_up_groups if connection.id else ():
+            if group in used or (connection.client_id, group) in administered:
+                continue
+            if not connection.fetched and connection.transactional_id is None:
                 used.add(group)
                 yield Cause(
                     f"group {group}: {connection.client_id} found its coordinator, but never joined; "
                     "a consumer joins once it has subscribed to an existing topic, and polls",
                     group,
                 )
+
+
+def _administered_groups(exchanges: Iterable[Exchange]) -> Iterator[tuple[str | None, str]]:
+    """Yield the client id and each group of the requests that describe, alter or delete groups."""
+    for exchange in exchanges:
+        if field := _GROUP_FIELDS.get(exchange.header.api_key):
+            named = getattr(RecordedRequest(exchange, lambda _: None).request, field, ())
+            for group in [named] if isinstance(named, str) else named:
+                yield exchange.header.client_id, getattr(group, "group_id", group)

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
-from msgspec.structs import replace
-
 from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.write import Write
 from minikafka.broker.event_text import describe_merged, merge_events
 from minikafka.cluster.losses.cluster_losses import ClusterLosses
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
@@ -27,19 +23,9 @@ _LOGIN_REASONS = ("its login failed", "Authentication failed")
 """Why a connection was closed. Old clients send their tokens without a request, and get no error."""
 
 
-def describe_losses(losses: ClusterLosses, writes: Iterable[Write]) -> list[str]:
+def describe_losses(losses: ClusterLosses) -> list[str]:
     """Return the records that the clients' topics lack now, with their causes and the settings that are still lacking."""
     events = [loss.event for loss in losses.report().losses]
-    acks: defaultdict[str | None, set[int]] = defaultdict(set)
-    for write in writes if events else ():
-        acks[write.partition.topic].add(write.acks)
-    # The reason "failover" shows a write with acks=1, even if the history of writes has forgotten it.
-    events = [
-        replace(event, setting=event.setting.removeprefix("acks=all and "))
-        if event.setting and event.reason != "failover" and acks[event.topic] == {-1}
-        else event
-        for event in events
-    ]
     lines = merge_events(events)
     shown: list[str] = [Cause(describe_merged(line)) for line in lines[:_LINES_MAX]]
     if len(lines) > _LINES_MAX:

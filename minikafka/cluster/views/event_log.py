@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import overload
 
 from minikafka.broker.event_history import EventHistory
@@ -18,8 +18,9 @@ from minikafka.faults import Fault
 class EventLog(Sequence[Event]):
     """The latest 50,000 events of a cluster, oldest first. `print` shows them as a timeline."""
 
-    def __init__(self, history: EventHistory) -> None:
+    def __init__(self, history: EventHistory, require_known_node: Callable[[int], None]) -> None:
         self._history = history
+        self._require_known_node = require_known_node
 
     @property
     def dropped(self) -> int:
@@ -66,10 +67,10 @@ class EventLog(Sequence[Event]):
             group: id of a group.
 
         Raises:
-            ValueError: there is no such kind, or the kind has no such reason.
+            ValueError: there is no such kind or broker, or the kind has no such reason.
         """
         kind, reason = _parse_kind_and_reason(kind, reason)
-        return [
+        found = [
             event
             for event in self
             if kind in (None, event.kind)
@@ -79,6 +80,9 @@ class EventLog(Sequence[Event]):
             and group in (None, event.group)
             and (broker is None or broker in event.brokers)
         ]
+        if not found and broker is not None:
+            self._require_known_node(broker)
+        return found
 
     def clear(self) -> None:
         """Remove all events that were recorded so far."""

@@ -110,12 +110,15 @@ class Group:
         If a committed offset is beyond the end of its log, this is the sum of the negative lags.
 
         Raises:
-            KafkaError: LEADER_NOT_AVAILABLE if the end of a partition is unknown. `wait_until`
-                retries after this error.
+            KafkaError: LEADER_NOT_AVAILABLE if the end of a partition is unknown, and OFFSET_NOT_AVAILABLE if
+                the group has neither a committed offset nor an assignment. `wait_until` retries after both.
             ValueError: this is a share group, which commits no offsets.
         """
         if self.kind == "share":
             raise ValueError(f"{self.name!r} is a share group, which commits no offsets")
+        if not self.offsets:
+            message = f"the lag of group {self.name!r} is unknown: it has no committed offset and no assignment"
+            raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE, message)
         lags = []
         for partition, offset in self.offsets.items():
             if offset.lag is None:
@@ -133,8 +136,8 @@ class Group:
         members = format_count(len(self.members), "member")
         if self.kind != "share" and not self.offsets and not self.members:
             return f"group {self.name}: {self.state}, {members}, no committed offsets"  # its backlog is unknown
-        is_unknown = self.kind == "share" or any(offset.lag is None for offset in self.offsets.values())
-        lag = "unknown" if is_unknown else self.lag
+        lags = [offset.lag for offset in self.offsets.values()]
+        lag = "unknown" if self.kind == "share" or not lags or None in lags else self.lag
         return f"group {self.name}: {self.state}, {members}, lag {lag}"
 
 

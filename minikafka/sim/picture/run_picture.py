@@ -10,6 +10,7 @@ from importlib.resources import files
 from typing import Any
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
+from minikafka.core.base.words import name_controllers
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from minikafka.sim.stories.story import describe_step
@@ -19,7 +20,12 @@ STEPS_MAX = 200_000
 
 
 def render_run_as_html(
-    steps: Sequence[ClusterStep], title: str, *, text: str = "", record: tuple[TopicPartition, int] | None = None
+    steps: Sequence[ClusterStep],
+    title: str,
+    *,
+    text: str = "",
+    record: tuple[TopicPartition, int] | None = None,
+    controllers: Sequence[int] = (),
 ) -> str:
     """Return the page.
 
@@ -28,6 +34,7 @@ def render_run_as_html(
         title: the heading.
         text: a description of the run, e.g. the violation.
         record: the record to show first; by default one that was replaced, or the last one.
+        controllers: the ids of the dedicated controllers.
     """
     shown = [step for step in steps if not _is_redundant_leader_step(step)][-STEPS_MAX:]
     kinds = sorted({step.kind for step in shown})
@@ -39,8 +46,9 @@ def render_run_as_html(
         "kinds": kinds,
         "partitions": [f"{partition.topic}-{partition.partition}" for partition in partitions],
         "brokers": sorted({step.broker for step in shown if step.broker >= 0}),
+        "controllers": list(controllers),
         "record": None if chosen is None else [partitions.index(chosen[0]), chosen[1]],
-        "steps": _steps_as_json_rows(shown, kinds, partitions),
+        "steps": _steps_as_json_rows(shown, kinds, partitions, controllers),
     }
     page = files("minikafka.sim").joinpath("picture", "picture.html").read_text("utf-8")
     parts = {
@@ -62,7 +70,7 @@ def _join_modules() -> str:
 
 
 def _steps_as_json_rows(
-    steps: Sequence[ClusterStep], kinds: Sequence[str], partitions: Sequence[TopicPartition]
+    steps: Sequence[ClusterStep], kinds: Sequence[str], partitions: Sequence[TopicPartition], controllers: Sequence[int]
 ) -> list[list[Any]]:
     """Return the steps as short arrays; picture.html names the columns."""
     kind_at = {kind: index for index, kind in enumerate(kinds)}
@@ -79,7 +87,7 @@ def _steps_as_json_rows(
             step.epoch,
             list(step.isr),
             int(step.unclean),
-            describe_step(step),
+            name_controllers(describe_step(step), controllers),
         ]
         for step in steps
     ]

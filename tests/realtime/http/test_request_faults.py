@@ -53,6 +53,7 @@ async def test_fault_rule_added_over_http_fires_and_is_listed() -> None:
         await client.produce("orders", 0, [b"a"])
         found = await api.get("/v1/requests?api=Produce&client_id=app&topic=orders&broker=1")
         fits(found, "requests")
+        assert (await api.get("/v1/requests?broker=9")).status == 404
         errors = [each["errors"] for each in found.value["requests"]]
         assert errors == [["NOT_LEADER_OR_FOLLOWER"], []]
         assert [each["partitions"] for each in found.value["requests"]] == [

@@ -6,8 +6,9 @@ import re
 import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient
+from aiokafka.client import AIOKafkaClient, CoordinationType
 
-from minikafka import FaultRule, sim
+from minikafka import FaultRule, KafkaError, sim
 from minikafka.cluster.reports import explanation
 from minikafka.cluster.reports.summary import failure_report
 
@@ -132,6 +133,25 @@ async def test_client_that_only_inspects_a_group_is_no_likely_cause(s):
 async def test_group_without_committed_offsets_does_not_show_a_lag_of_zero(s):
     await s.cluster.produce("orders", b"x")
     assert str(s.cluster.group("billing")) == "group billing: Dead, 0 members, no committed offsets"
+    with pytest.raises(KafkaError, match="the lag of group 'billing' is unknown: it has no committed offset"):
+        _ = s.cluster.group("billing").lag
+    with pytest.raises(TimeoutError, match="no committed offset and no assignment"):
+        await s.wait_until(lambda: s.cluster.group("billing").lag == 0, timeout=1)
+
+
+@simulated
+async def test_admin_client_hides_no_consumer_with_its_client_id_that_never_joined(s):
+    servers = s.cluster.bootstrap_servers
+    admin = AIOKafkaAdminClient(bootstrap_servers=servers, client_id="app")
+    await admin.start()
+    for group in ("audit", "stats", "mail"):
+        await admin.describe_consumer_groups([group])
+    await admin.close()
+    client = AIOKafkaClient(bootstrap_servers=servers, client_id="app")
+    await client.bootstrap()
+    await client.coordinator_lookup(CoordinationType.GROUP, "billing")
+    await client.close()
+    assert re.findall("group (.*): app found its coordinator, but never joined", s.cluster.summary()) == ["billing"]
 
 
 @simulated

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 
 import pytest
 
 from minikafka import Cluster
-from minikafka.cluster.losses.loss_file import keep_list_for_next_start
+from minikafka.cluster.losses.loss_file import LossFile, keep_list_for_next_start
 
 SINGLE = {"orders": {"partitions": 2, "replication_factor": 1}}
 
@@ -80,23 +81,60 @@ def test_emptied_folder_names_its_partitions_if_the_last_run_left_no_promises(tm
         path.unlink()
     else:
         path.write_bytes(path.read_bytes().replace(b'"run":1', b'"run":0'))
-    with start(tmp_path) as cluster, pytest.raises(RuntimeError, match=f"orders-1 had no other .* broker {broker}"):
+    with start(tmp_path) as cluster, pytest.raises(RuntimeError, match=f"orders-1 may .* broker {broker} was empty"):
         cluster.lost_records("orders")
     with start(tmp_path) as cluster:
         assert cluster.lost_records("orders") == []
 
 
-@pytest.mark.parametrize("has_file", [True, False])
-def test_emptied_folder_loses_nothing_that_has_another_replica(tmp_path, has_file):
+def test_emptied_folder_loses_nothing_that_has_another_replica(tmp_path):
     with start(tmp_path, {"orders": 2}) as cluster:
         for partition in (0, 1):
             cluster.produce("orders", b"tea", partition=partition)
     shutil.rmtree(tmp_path / "broker-1")
     (tmp_path / "broker-1").mkdir()
-    if not has_file:
-        (tmp_path / "losses.json").unlink()
     with start(tmp_path) as cluster:
         assert (len(cluster.records("orders")), cluster.lost_records("orders")) == (2, [])
+
+
+@pytest.fixture
+def as_if_killed(monkeypatch):
+    """Keep each cluster from storing what it has acknowledged."""
+    monkeypatch.setattr(LossFile, "save", lambda *_: None)
+
+
+@pytest.mark.usefixtures("as_if_killed")
+def test_kill_alone_leaves_a_complete_list_but_not_with_a_restart_of_the_machine(tmp_path):
+    with start(tmp_path, {"orders": 1}) as cluster:
+        cluster.produce("orders", b"tea")
+        cluster.crash(1)
+    with start(tmp_path) as cluster:
+        assert cluster.lost_records("orders") == []
+    os.utime(tmp_path / "cluster.json", (0, 0))
+    with start(tmp_path) as cluster, pytest.raises(RuntimeError, match="because the machine has restarted"):
+        cluster.lost_records("orders")
+
+
+def test_kill_after_a_power_cut_makes_the_list_unknown_for_one_run(tmp_path, monkeypatch, as_if_killed):
+    lose_power_and_close(tmp_path)
+    monkeypatch.undo()
+    with start(tmp_path) as cluster, pytest.raises(RuntimeError, match="a fault has harmed the disk of broker"):
+        cluster.lost_records("orders")
+    with start(tmp_path) as cluster:
+        assert cluster.lost_records("orders") == []
+
+
+@pytest.mark.usefixtures("as_if_killed")
+def test_log_that_ends_before_its_high_watermark_after_a_kill_makes_the_list_unknown(tmp_path):
+    config = {"replica.high.watermark.checkpoint.interval.ms": 20}
+    with Cluster(1, data=tmp_path, topics=["orders"], config=config) as cluster:
+        cluster.produce("orders", [b"tea", b"cake"])
+        checkpoint = tmp_path / "broker-1/high-watermark-checkpoint"
+        cluster.wait_until(lambda: checkpoint.exists() and b'",2,0]' in checkpoint.read_bytes(), timeout=60)
+        cluster.crash(1)
+    (tmp_path / "broker-1/orders-0/00000000000000000000.log").write_bytes(b"")
+    with Cluster(1, data=tmp_path) as cluster, pytest.raises(RuntimeError, match="ends before offset 2"):
+        cluster.lost_records("orders")
 
 
 def test_damaged_file_is_refused_and_the_advice_works(tmp_path):

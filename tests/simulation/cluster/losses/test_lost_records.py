@@ -51,8 +51,7 @@ def test_loss_has_the_records_and_an_event_while_the_former_leader_is_down():
         assert s.lost_records("orders") == written
         (event,) = s.cluster.events.filter(kind="loss")
         assert (event.start_offset, event.end_offset, event.count, event.broker) == (1, 3, 2, follower)
-        # The summary does not advise what the producer has done.
-        assert s.cluster.summary().splitlines()[0] == str(event).replace("acks=all and ", "")
+        assert s.cluster.summary().splitlines()[0] == str(event)
         assert s.cluster.events.filter(reason="unclean") == s.cluster.events.filter(kind="leader", reason="unclean")
 
     play(scenario)
@@ -341,16 +340,16 @@ SCHEDULES = [
     (leader_dies_before_replication, {"acks": "1"}, "failover", "acks=all"),
     (lone_leader_dies, UNCLEAN, "stale_leader", "unclean.leader.election.enable=false"),
     (lone_leader_dies, {**UNCLEAN, "acks": "1", "min.insync.replicas": "2"}, "failover", "acks=all"),
-    (stale_replica_is_requested, {}, "stale_leader", "acks=all and min.insync.replicas=2"),
+    (stale_replica_is_requested, {}, "stale_leader", "min.insync.replicas=2"),
     (stale_replica_is_requested, {"acks": "1"}, "stale_leader", "acks=all and min.insync.replicas=2"),
     (lone_leader_loses_power, UNCLEAN, "stale_leader", "unclean.leader.election.enable=false and flush.messages=1"),
     (lone_leader_loses_power, {}, "unflushed", "flush.messages=1"),
     (all_lose_power, {"min.insync.replicas": "2"}, "unflushed", "flush.messages=1"),
     (all_lose_power, {"replication.factor": "1"}, "unflushed", "flush.messages=1"),
-    (lone_leader_is_wiped, {}, "wiped", "acks=all and min.insync.replicas=2"),
+    (lone_leader_is_wiped, {}, "wiped", "min.insync.replicas=2"),
     (last_leader_is_wiped, {}, "wiped", "min.insync.replicas=2"),
     (lone_leader_is_wiped, {"replication.factor": "1"}, "wiped", "a replication factor of 3"),
-    (lone_leader_has_a_damaged_file, {}, "damaged", "acks=all and min.insync.replicas=2"),
+    (lone_leader_has_a_damaged_file, {}, "damaged", "min.insync.replicas=2"),
     (lone_leader_has_a_damaged_file, {"replication.factor": "1"}, "damaged", "a replication factor of 3"),
 ]
 
@@ -400,15 +399,27 @@ def test_same_schedule_loses_no_acknowledged_record_with_the_named_setting(sched
     assert follow(schedule, {**settings, **advice}, followers)[0] == []
 
 
-@pytest.mark.parametrize(("acks", "advice"), [(-1, "min.insync"), (1, "acks=all and min.insync")])
-def test_summary_advises_acks_all_only_if_a_write_lacked_it(acks, advice):
+@pytest.mark.parametrize(("acks", "advice"), [(-1, ""), (1, "acks=all and "), (0, "acks=all and ")])
+@pytest.mark.parametrize("has_moved", [False, True])
+def test_loss_advises_acks_all_only_if_a_lost_write_lacked_it(acks, advice, has_moved):
     async def scenario(s):
         await s.cluster.create_topic("orders", replication_factor=3)
         leader, *followers = s.cluster.describe("orders", 0).replicas
-        await stale_replica_is_requested(
-            s, leader, followers, lambda: s.cluster.client().produce("orders", 0, [b"tea"], acks=acks)
-        )
+        await s.cluster.client().produce("orders", 0, [b"safe"], acks=1)
+        await s.sleep(1)
+        await s.cluster.stop(followers[1])
+        if not has_moved:
+            await s.cluster.stop(followers[0])
+        await s.cluster.client().produce("orders", 0, [b"tea"], acks=acks)
+        await s.sleep(1)
+        if has_moved:
+            await s.cluster.stop(leader)
+            await s.cluster.wait_for_leader("orders")
+        await s.cluster.crash(followers[0] if has_moved else leader)
+        await s.cluster.restart(followers[1])
         await s.sleep(5)
-        return s.cluster.summary().partition("brokers up:")[0]
+        await s.cluster.elect_leader("orders", 0, unclean=True)
+        await s.cluster.wait_for_leader("orders")
+        return [event.setting for event in s.cluster.events.filter(kind="loss")]
 
-    assert f"prevent this with {advice}" in play(scenario, keep_trace=False)
+    assert play(scenario, keep_trace=False) == [f"{advice}min.insync.replicas={2 + has_moved}"]

@@ -221,3 +221,29 @@ async def test_event_texts_do_not_call_a_dedicated_controller_a_broker(s):
         "controller 4 is no longer the active controller: it is down",
     ]
     assert "broker 4" not in s.cluster.summary()
+
+
+def test_story_and_errors_do_not_call_a_dedicated_controller_a_broker():
+    async def scenario(s):
+        with pytest.raises(RuntimeError, match="controller 4 is running"):
+            await s.cluster.restart(4)
+        s.broker(4).crash()
+        with pytest.raises(RuntimeError, match="controller 4 is not running"):
+            await s.cluster.stop(4)
+        await s.wait_until(lambda: False, timeout=1)
+
+    result = sim.run(scenario, seed=1, controllers=1)
+    for text in (result.text(), result.picture().partition('"steps":')[2].partition("\n")[0]):
+        assert "controller 4 was killed" in text
+        assert "broker 4" not in text
+
+
+@sim.test(seeds=1, controllers=1)
+async def test_filter_refuses_a_broker_that_has_never_existed(s):
+    retired = await s.cluster.add_broker()
+    await s.cluster.retire_broker(retired)
+    for log in (s.cluster.events, s.cluster.requests):
+        log.clear()
+        assert log.filter(broker=1) == log.filter(broker=4) == log.filter(broker=retired) == []
+        with pytest.raises(ValueError, match="there is no broker 9: the brokers are 1, 2, 3"):
+            log.filter(broker=9)

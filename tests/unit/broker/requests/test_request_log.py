@@ -25,7 +25,7 @@ def journal() -> RequestJournal:
 
 @pytest.fixture
 def log(journal: RequestJournal) -> RequestLog:
-    return RequestLog(journal, {ORDERS_ID: "orders"}.get)
+    return RequestLog(journal, {ORDERS_ID: "orders"}.get, lambda _: None)
 
 
 def write(journal: RequestJournal, client_id: str, topic: str | UUID, broker: int = 1, times: int = 1) -> None:
