@@ -135,7 +135,9 @@ async def _fetch_group_offsets(
     results = group_offsets.requested_topic_results(topics)
     if connection is not None:
         arrived_ms = context.received_ms - broker.clock.advanced_by_ms
-        broker.clients.on_asked(connection, group_id, group_offsets.given, broker.image, arrived_ms)
+        stored = coordinator.coordinator.written_offsets
+        written = {each for each in group_offsets.given if stored.get(group_id, *each) is not None}
+        broker.clients.on_asked(connection, group_id, group_offsets.given, broker.image, arrived_ms, written)
     return ErrorCode.NONE, results
 
 

@@ -60,6 +60,9 @@ class OffsetsInRequest:
                 partition = TopicPartition(name, commit.partition_index)
                 if topic_image is None or not 0 <= commit.partition_index < count:
                     self._codes[partition] = missing
+                    context.broker.clients.on_commit_without_topic(
+                        context.connection_record_id, request.group_id, partition, commit.committed_offset
+                    )
                     continue
                 to_commit[partition] = OffsetToCommit(
                     name,

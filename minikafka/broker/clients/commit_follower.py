@@ -67,7 +67,8 @@ class CommitFollower:
             for trail in progress.trails if commit.is_members or commit.producer_id is not None else ():
                 trail.known_from = max(trail.known_from, commit.offset)  # its fetches were not seen
         elif self._explain_commit(group, progress, topic.topic_id, commit, move, now_ms):
-            progress.commit(commit.offset, commit.producer_id, commit.connection)
+            is_retry = commit.consumer.refused_commits.pop(commit.partition, None) == commit.offset
+            progress.commit(commit.offset, commit.producer_id, commit.connection, is_retry=is_retry)
             self._ledger.on_committed(progress, commit.producer_id)
         else:
             progress.reset(move, now_ms)

@@ -86,6 +86,7 @@ class Consumer:
         asked_ms: when it first asked for the committed offset of each partition.
         first_commit_ms: None if it has not tried to commit.
         commits: the offsets that it has committed outside transactions.
+        refused_commits: the offsets that it has tried to commit while their topic did not exist.
         readers: the connections that fetch for it, or may do so.
     """
 
@@ -101,6 +102,7 @@ class Consumer:
     asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
     first_commit_ms: int | None = None
     commits: dict[TopicPartition, Offset] = field(default_factory=dict)
+    refused_commits: dict[TopicPartition, Offset] = field(default_factory=dict)
     readers: dict[ClientConnection, None] = field(default_factory=dict)
 
     @property

@@ -25,7 +25,7 @@ class GroupProgress:
     """Follows the connections and the commits of a group.
 
     Attributes:
-        committed, has_dropped_offset, former_positions, rewind: as in `Past`.
+        committed, is_offset_gone, has_dropped_offset, former_positions, rewind: as in `Past`.
         doubtful_commit: an offset that may be a position in the deleted topic, and so has confirmed nothing.
         committer: the client of the last commit that was not steady.
         has_committed_end: True once a commit has passed all that its consumer had been sent.
@@ -43,6 +43,7 @@ class GroupProgress:
     trails: list[Trail]
     former_positions: range | None = None
     committed: Offset | None = None
+    is_offset_gone: bool = False
     has_dropped_offset: bool = False
     rewind: Rewind | None = None
     doubtful_commit: Offset = 0
@@ -60,7 +61,7 @@ class GroupProgress:
     @property
     def past(self) -> Past:
         """What all trails have in common."""
-        return Past(self.committed, self.has_dropped_offset, self.former_positions, self.rewind)
+        return Past(self.committed, self.is_offset_gone, self.has_dropped_offset, self.former_positions, self.rewind)
 
     def copy(self) -> GroupProgress:
         """Return a copy whose trails follow the same connections."""
@@ -97,6 +98,24 @@ class GroupProgress:
                 trail.known_from = offset
 
     # --- positions ---
+
+    def on_asked(self, claim: Claim, offset: Offset | None, *, is_written: bool) -> None:
+        """Note the committed offset that a consumer has been given for a claim.
+
+        Args:
+            is_written: True if the coordinator has an offset, even one that is not replicated and so not given out.
+        """
+        self.asked = claim
+        if offset is not None:
+            self.begin_at(offset)
+        stable = next(iter(self.before_transactions.values()), self.committed)
+        self.is_offset_gone = stable is not None and not is_written
+        if offset in (self.former_positions or ()):
+            self.catch_up(ends_steady=True)
+            # The consumer goes on there even if it drops what it has prefetched, so no later commit can confirm that.
+            for trail in self.trails:
+                if trail.pending and trail.end == offset:
+                    trail.pending, self.doubtful_commit = [], trail.end
 
     def take(self, claim: Claim, reading: Reading, move: Move) -> None:
         """Add the trails in which a reading has met a claim."""
@@ -163,15 +182,21 @@ class GroupProgress:
         foreign = {each: None for trail in dropped for each in trail.assumed if _has_position_on(trail, each)}
         return own, [each for each in foreign if not any(each in trail.assumed for trail in explaining)]
 
-    def commit(self, offset: Offset, producer_id: ProducerId | None, connection: ClientConnection | None) -> None:
-        """Confirm what a consumer's commit passes."""
+    def commit(
+        self, offset: Offset, producer_id: ProducerId | None, connection: ClientConnection | None, *, is_retry: bool
+    ) -> None:
+        """Confirm what a consumer's commit passes.
+
+        Args:
+            is_retry: True if its last commit had the same offset, and was refused because the topic did not exist.
+        """
         if producer_id is not None:
             self.before_transactions.setdefault(producer_id, self.committed)
         is_former = offset in (self.former_positions or ())
         # A consumer that has outlived its topic may commit its old position after it has prefetched in the new one.
         may_be_late = is_former and self.asked is None and self.committed in (None, offset)
         self.committed, self.has_dropped_offset = offset, False
-        if may_be_late and any(each.explains(offset) and offset < each.highest for each in self.trails):
+        if may_be_late and any(each.explains(offset) and (is_retry or offset < each.highest) for each in self.trails):
             self.doubtful_commit = offset
             return
         for trail in self.trails:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
 from functools import cached_property
 from math import inf
 from typing import TYPE_CHECKING, Any
@@ -342,8 +342,13 @@ class ClientHistory:
         offsets: Mapping[TopicPartition, Offset | None],
         image: MetadataImage,
         arrived_ms: int,
+        written: Container[TopicPartition],
     ) -> None:
-        """Note the committed offsets that a client has been given."""
+        """Note the committed offsets that a client has been given.
+
+        Args:
+            written: the partitions for which the coordinator has an offset, replicated or not.
+        """
         from minikafka.broker.clients.claims import Question
 
         ledger, now_ms = self.ledger, self._steady_ms()
@@ -361,9 +366,7 @@ class ClientHistory:
             question = Question(arrived_ms, now_ms, topic.topic_id, offset)
             if (claim := ledger.claims.on_asked(asker, partition, question, is_tool=is_tool)) is not None:
                 progress = ledger.progress(group, topic.topic_id, partition, topic)
-                progress.asked = claim
-                if offset is not None:
-                    progress.begin_at(offset)
+                progress.on_asked(claim, offset, is_written=partition in written)
 
     def _offset_user(self, group: GroupHistory, connection: ClientConnection, now_ms: int) -> Consumer:
         for each in reversed(group.consumers) if group.name not in connection.consumers else ():
@@ -436,6 +439,12 @@ class ClientHistory:
         self._commits.on_commit(group, image.topics[partition.topic], commit, now_ms)
         if connection is not None and producer_id is None:
             put_newest(user.commits, partition, offset)
+
+    def on_commit_without_topic(self, record_id: int, name: str, partition: TopicPartition, offset: Offset) -> None:
+        """Note a commit that is refused because its partition does not exist. A client may repeat it later."""
+        connection = self.connections.get(record_id)
+        if connection is not None and name in connection.consumers:
+            put_newest(connection.consumers[name].refused_commits, partition, offset)
 
     def on_lower_commit(self, record: OffsetCommitted, previous: Offset, *, is_groups: bool) -> CommitWentBack | None:
         """Note that the last commit in a partition has lowered the offset, and return its event if it has one.

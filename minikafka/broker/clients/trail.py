@@ -59,12 +59,14 @@ class Past(NamedTuple):
 
     Args:
         committed: its last offset, even if that has expired.
+        is_offset_gone: when a consumer last asked, the coordinator no longer had an offset that the group once had.
         has_dropped_offset: a client has committed a negative offset since, as kafkajs does before a reset.
         former_positions: the offsets that it had reached in a deleted topic of this name.
         rewind: the last time that its offset has gone back.
     """
 
     committed: Offset | None
+    is_offset_gone: bool
     has_dropped_offset: bool
     former_positions: range | None
     rewind: Rewind | None
@@ -327,7 +329,7 @@ class Trail:
             self._explain_jump(origin, move, past._replace(former_positions=None) if not move.was_refused else past)
         else:
             reason = self.start_reason
-            if past.committed is not None:
+            if past.committed is not None and (past.is_offset_gone or past.has_dropped_offset):
                 is_out_of_range = move.was_refused or past.committed < move.log_start
                 reason = "expired" if not past.has_dropped_offset else "out-of-range" if is_out_of_range else "reset"
             self._add_skip(origin, move, reason or "latest", is_first_start=reason is None)
