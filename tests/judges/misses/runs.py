@@ -48,6 +48,7 @@ async def _play(seed, plan, cluster, new_member, new_schedule=Schedule):
     try:
         await schedule.run()
     except NoRestError as error:
+        verdict.ask_once_more(schedule)
         schedule.story += [cluster.summary(), f"no rest: {error}"]
         verdict.answers["runs that ended early, because a client did not come to rest"] += 1
     finally:

@@ -36,6 +36,13 @@ class Verdict:
             if group.plan.name and group.has_begun:
                 self._judge_group(schedule, group)
 
+    def ask_once_more(self, schedule):
+        """Look for the misses that were not listed yet, in a run that ends without the rest at which they are due."""
+        for group in dict.fromkeys(group for group, _ in self._unlisted if group in schedule.groups):
+            certain, uncertain = self._ask(schedule, group)
+            schedule.story += [f"      {group.plan.name} at the end: {_describe(each)}" for each in certain + uncertain]
+            self._check_missed(schedule, group, [*certain, *uncertain])
+
     def _judge_group(self, schedule, group):
         certain, uncertain = self._ask(schedule, group)
         schedule.story += [f"      {group.plan.name} listed: {_describe(each)}" for each in certain]
