@@ -121,7 +121,7 @@ def test_schemathesis_responses_match_the_openapi_document() -> None:
     checks = prepared(library)
     with running("--topic", "orders:2:3", config=SOON) as up:
         # These wait for as long as they are asked to, or change the brokers for good.
-        schema = library.openapi.from_url(f"{up.url}/v1/openapi.json").exclude(
+        schema = library.openapi.from_url(f"{up.url}/v1/openapi.json", timeout=90).exclude(
             operation_id_regex="^(events|wait_.*|add_broker|retire_broker)$"
         )
         operations = [each.ok() for each in schema.get_all_operations()]
