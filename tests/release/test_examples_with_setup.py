@@ -32,10 +32,12 @@ EXAMPLES = examples_that_need_a_command()
 DJANGO = (
     "-o DJANGO_SETTINGS_MODULE=settings -o 'kafka_env=KAFKA_SERVERS={addresses}' -o 'kafka_options=topics=[\"orders\"]'"
 )
+INSTALL_QUIX = "pip install -q --only-binary :all: 'quixstreams>=3.28'"
+"""Part of its example's command, so that the other examples run even if it has no build for this Python."""
 COMMANDS = {
     ("invoices.py",): ("minikafka check --episode kill-after-commit -- python invoices.py", 1, "\nLost: "),
     ("coming_from_other_tools_95.py",): ("pytest coming_from_other_tools_95.py", 0, " 1 passed"),
-    ("coming_from_other_tools_155.py",): ("pytest coming_from_other_tools_155.py", 0, " 1 passed"),
+    ("coming_from_other_tools_155.py",): (f"{INSTALL_QUIX} && pytest coming_from_other_tools_155.py", 0, " 1 passed"),
     ("stored_data_157.py",): ("python stored_data_157.py && echo imported", 0, "imported"),
     ("settings.py", "test_shop.py"): (f"python -m pytest {DJANGO} test_shop.py", 0, " 1 passed"),
 }
@@ -51,7 +53,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, dict[str, s
     """A folder with the examples and a broker's log directory, and an environment with their libraries."""
     folder = tmp_path_factory.mktemp("examples")
     variables = new_venv(folder)
-    libraries = "pytest pytest-asyncio pytest-django django 'faststream[kafka]' quixstreams fastapi httpx"
+    libraries = "pytest pytest-asyncio pytest-django django confluent-kafka 'faststream[kafka]' fastapi httpx"
     run(f"pip install -q {shlex.quote(str(ROOT))} {libraries}", folder, variables)
     for each in EXAMPLES:
         (folder / each.file).write_text(each.code, "utf-8")
