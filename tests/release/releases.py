@@ -5,7 +5,9 @@ from __future__ import annotations
 import io
 import re
 import subprocess
+import sys
 import tarfile
+import tomllib
 from pathlib import Path
 
 from tests.house.tree import ROOT
@@ -41,9 +43,16 @@ def released_versions() -> list[str]:
 
 
 def extract_package(version: str, parent: Path) -> Path:
-    """Return a new folder that contains the package of a release, from the commit that the changelog names."""
+    """Return a new folder that contains the package of a release, from the commit that the changelog names.
+
+    The folder also gets the kio that the release requires, because kio renames fields when Kafka does.
+    """
     commit = _commits()[version]
     archive = subprocess.run(["git", "archive", commit, "minikafka"], cwd=ROOT, stdout=subprocess.PIPE, check=True)
     with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
         tar.extractall(parent / version, filter="data")
+    project = tomllib.loads(subprocess.check_output(["git", "show", f"{commit}:pyproject.toml"], cwd=ROOT, text=True))
+    (kio,) = (requirement for requirement in project["project"]["dependencies"] if requirement.startswith("kio"))
+    install = [sys.executable, "-m", "pip", "install", "--quiet", "--no-deps", "--target", str(parent / version)]
+    subprocess.run([*install, kio], check=True)
     return parent / version

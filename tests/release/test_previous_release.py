@@ -53,7 +53,7 @@ def previous(tmp_path):
 
 def test_waits_that_were_correct_in_the_previous_release_are_still_correct(previous, tmp_path):
     judge = ["-m", "tests.judges", "waits", "--seeds", WAIT_SEEDS]
-    before = run_python([*judge, "--source", str(previous), "--output", "before.jsonl"], tmp_path)
+    before = run_python([*judge, "--source", str(previous), "--output", "before.jsonl"], tmp_path, previous)
     assert " 0 failed" in before.stdout, before.stdout + before.stderr
     now = run_python([*judge, "--output", "now.jsonl"], tmp_path)
     print(before.stdout, now.stdout)
