@@ -43,7 +43,7 @@ from minikafka.sim.idle_faults import IdleFaults
 from minikafka.sim.model.log_chains import intact_end_offsets
 from minikafka.sim.rules.all_rules import ALL_RULES
 from minikafka.sim.rules.answer_rules import AckedRecords
-from minikafka.sim.rules.convergence import first_unmet_rule, log_end_offsets
+from minikafka.sim.rules.convergence import displaced_brokers, first_unmet_rule, log_end_offsets
 from minikafka.sim.rules.invariant_observer import InvariantObserver
 from minikafka.sim.rules.invariants import Invariants, ResponseEvent, Violation
 from minikafka.sim.rules.subjects import Problem, Subject
@@ -543,6 +543,9 @@ class Simulation:
         While a producer keeps writing, the offsets may never be equal. The call then returns after
         `timeout`, provided that the replicas lag by less than `min(2, timeout / 2)` seconds.
 
+        A killed broker's last registration can arrive late, and replace that of its next process. As in Kafka,
+        that process then stays fenced for ever, so this call restarts it, as an operator would.
+
         Args:
             timeout: virtual seconds to wait.
             core: wait only for the brokers with these ids; the others may stay broken.
@@ -557,6 +560,7 @@ class Simulation:
 
         def has_converged() -> bool:
             nonlocal earlier_ends
+            self._restart_displaced_brokers(core)
             if earlier_ends is None and self.now >= in_flight_from:
                 earlier_ends = log_end_offsets(self.invariants.model)
             return first_unmet_rule(self, core) is None
@@ -572,6 +576,14 @@ class Simulation:
             subject = text.subject if isinstance(text, Problem) else None
             self.violated(name, f"{text}, after {timeout:g} s of waiting", subject)
             raise
+
+    def _restart_displaced_brokers(self, core: Sequence[int] | None) -> None:
+        for number in displaced_brokers(self.invariants.model):
+            broker = self.broker(number)
+            if (core is None or number in core) and broker.trouble is None:
+                self.note(f"broker {number} needs a restart: a late request has replaced its registration")
+                broker.crash()
+                broker.restart()
 
     async def end(self) -> None:
         """Repair all faults and stop the brokers cleanly. `run` calls this at the end.

@@ -58,6 +58,18 @@ def first_unmet_rule(
     return None
 
 
+def displaced_brokers(model: ClusterModel) -> list[int]:
+    """Return the running brokers whose registration has been replaced by a late one of their former process."""
+    registered = {} if model.image is None else model.image.brokers
+    return [
+        broker
+        for broker, living in model.brokers.items()
+        if broker in registered
+        and 0 <= living.lifecycle.broker_epoch < registered[broker].broker_epoch
+        and living.lifecycle.incarnation_id != registered[broker].incarnation_id
+    ]
+
+
 def log_end_offsets(model: ClusterModel) -> dict[TopicPartition, Offset]:
     """Return the highest log end offset among the in-sync replicas of each partition."""
     ends: dict[TopicPartition, Offset] = {}

@@ -9,14 +9,15 @@ import pytest
 from minikafka.broker.lifecycle import BrokerLifecycle
 from minikafka.sim.runner.job import Job
 from minikafka.sim.runner.seed_runner import run_seeds
+from minikafka.sim.simulation import Simulation
 from tests.trials.trial import Trial, run_trial
 from tests.trials.workloads.transaction_workload import TransactionWorkload
 
 pytestmark = pytest.mark.long
 
 
-def verdict(seed, profile, target="tests.trials.trial:run_trial"):
-    (report,) = run_seeds(Job(target, {"profile": profile, "seconds": 30}), [seed])
+def verdict(seed, profile, target="tests.trials.trial:run_trial", seconds=30):
+    (report,) = run_seeds(Job(target, {"profile": profile, "seconds": seconds}), [seed])
     return report.verdict
 
 
@@ -34,6 +35,17 @@ def run_without_elections(seed, trace_file=None, **options):
 def run_without_waiting_for_results(seed, trace_file=None, **options):
     with patch.object(TransactionWorkload, "wait_until_converged", AsyncMock()):
         return run_trial(seed, trace_file, **options)
+
+
+def run_without_restarts(seed, trace_file=None, **options):
+    with patch.object(Simulation, "_restart_displaced_brokers"):
+        return run_trial(seed, trace_file, **options)
+
+
+def test_converged_restarts_a_broker_whose_former_process_has_registered_late():
+    assert verdict(130031, "storm", seconds=60) == "ok"
+    stuck = verdict(130031, "storm", f"{__name__}:run_without_restarts", seconds=60)
+    assert stuck == "violation:L2", "find another seed"
 
 
 def test_trial_requests_an_unclean_election_if_only_a_removed_replica_is_eligible():
