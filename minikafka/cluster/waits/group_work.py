@@ -71,6 +71,9 @@ class GroupWorkReader:
                     starts[partition] = max(each.next_unconfirmed for each in passing)
                     first = max(first, starts[partition])
                 possible = trails
+            if progress is not None and (start := self._start_of_successor(progress)) is not None:
+                starts[partition] = starts_with_gaps[partition] = start
+                first = max(first, start)
             readers = [each.reading.connection for each in possible if each.reading]
             reads_aborted = bool(readers) and not any(each.is_read_committed for each in readers)
             if _has_record_outside_view(log, first, reads_aborted=reads_aborted):
@@ -85,6 +88,23 @@ class GroupWorkReader:
         is_choosing = asked is not None and not asked.takers and asked.consumer.connection.is_open
         since_ms = max(self._history.changed_ms, asked.at_ms if asked and is_choosing else -1)
         return [each for each in trails if each.has_position and each.fetched_ms >= since_ms]
+
+    def _start_of_successor(self, progress: GroupProgress) -> Offset | None:
+        """Return where a consumer that chooses its own offsets may have begun again after a restart.
+
+        It asks its coordinator nothing, so only its client id ties it to the group until it commits.
+        """
+        trails = self._ledger.trails_of(progress)
+        if self._group.protocol_type or progress.asked is not None or any(each.is_running for each in trails):
+            return None
+        starts = (
+            each.first_offset
+            for former in (trail.reading for trail in trails if trail.reading is not None)
+            for each in self._ledger.unowned_readings(former.topic_id, progress.partition.partition)
+            if each.connection.is_open and each.connection.client_id == former.connection.client_id
+            if former.last_fetch_ms <= each.connection.opened_ms
+        )
+        return min(starts, default=None)
 
     def _partitions_of_other_readers(self) -> dict[TopicPartition, bool]:
         """A test often reads the output with the settings of its service, including the group id."""

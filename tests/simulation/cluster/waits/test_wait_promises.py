@@ -55,6 +55,24 @@ def test_partition_does_not_count_because_another_group_reads_it_with_the_same_c
     assert [verdict for verdict in judge(run_seed(2933, sockets=False)) if verdict.fault] == []
 
 
+@simulated
+async def test_restarted_consumer_that_seeks_to_the_end_need_not_commit_what_it_skips(s):
+    async with consumer(s, client_id="worker") as first:
+        first.assign([FIRST])
+        first.seek(FIRST, 0)
+        await s.cluster.produce("orders", "one", partition=0)
+        await first.getone()
+        await first.commit()
+    await s.cluster.produce("orders", "two", partition=0)
+    async with consumer(s, client_id="worker") as second:
+        second.assign([FIRST])
+        second.seek(FIRST, 2)
+        await s.cluster.wait_consumed("billing", 5)
+        await s.cluster.produce("orders", "three", partition=0)
+        with pytest.raises(TimeoutError, match="orders-0 at 1 of 3"):
+            await s.cluster.wait_consumed("billing", 5)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("bug", SEED_THAT_FINDS)
 def test_judge_finds_a_planted_bug(bug, monkeypatch):
