@@ -430,6 +430,7 @@ class Controller:
         return not broker.in_controlled_shutdown or self._liveness.may_shut_down(broker.broker_id)
 
     def _is_live(self, broker: BrokerImage, now_ms: int) -> bool:
+        # DIVERGENCE(fenced-without-session): in Kafka, the heartbeats of a fenced broker begin a session too.
         return not broker.fenced and self._liveness.has_valid_session(broker.broker_id, now_ms)
 
     def _fencing_records(self, broker: BrokerImage) -> tuple[MetadataRecord, ...]:
