@@ -61,11 +61,11 @@ def test_summary_of_a_large_cluster_is_truncated() -> None:
 def test_summary_lists_group_members_with_their_assignments() -> None:
     members = tuple(GroupMember(f"m{number}", None, "app", "", ()) for number in range(9))
     lines = text(groups=(Group("billing", "Stable", members),)).splitlines()
-    assert lines[2:4] == ["group billing: Stable, 9 members, lag 0", "  app (m0) reads nothing"]
+    assert lines[2:4] == ["group billing: Stable, 9 members, lag unknown", "  app (m0) reads nothing"]
     assert lines[-1] == "  3 more members"
 
 
 def test_control_characters_in_names_are_escaped() -> None:
     member = GroupMember("m", None, "a\x1b[2J", "", ())
     lines = text(groups=(Group("g\n1 passed", "Stable", (member,)),)).splitlines()
-    assert lines[2:] == [r"group g\n1 passed: Stable, 1 member, lag 0", r"  a\x1b[2J (m) reads nothing"]
+    assert lines[2:] == [r"group g\n1 passed: Stable, 1 member, lag unknown", r"  a\x1b[2J (m) reads nothing"]
