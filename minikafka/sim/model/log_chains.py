@@ -124,7 +124,6 @@ class BatchHashChain:
     Attributes:
         log: the log of the running broker, or of the last process if the broker is down.
         disk_losses: how often the disk had lost data when the log was opened.
-        earlier_watermark: the highest high watermark with which an earlier process ended.
         loaded_snapshot: the offset of the producer snapshot that Kafka would have loaded last.
     """
 
@@ -133,7 +132,6 @@ class BatchHashChain:
         "_gone",
         "_snapshots",
         "disk_losses",
-        "earlier_watermark",
         "entries",
         "loaded_snapshot",
         "log",
@@ -144,7 +142,6 @@ class BatchHashChain:
     def __init__(self, log: PartitionLog, root: Offset = 0, root_hash: int = 0, disk_losses: int = 0) -> None:
         self.log = log
         self.disk_losses = disk_losses
-        self.earlier_watermark = 0
         self.root = root
         self.root_hash = root_hash
         self.entries: list[Entry] = []

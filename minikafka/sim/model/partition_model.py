@@ -73,6 +73,7 @@ class PartitionModel:
         kept: end offset of the intact log on a disk that has lost data, by broker; until the
             broker opens the log.
         closed_at: the log end offset at a clean shutdown, by broker; until its next process ends.
+        earlier_watermarks: by broker, the highest high watermark with which one of its logs was closed or deleted.
         deleted_below: by broker, the low watermark that DeleteRecords has confirmed while it was
             in sync, and how often its disk had lost data by then.
         leaders: the leader of each epoch.
@@ -112,6 +113,7 @@ class PartitionModel:
     internal: bool
     entries: dict[tuple[Offset, LeaderEpoch], int] = field(default_factory=dict)
     chains: dict[BrokerId, BatchHashChain] = field(default_factory=dict)
+    earlier_watermarks: dict[BrokerId, Offset] = field(default_factory=dict)
     committed: list[Entry] = field(default_factory=list)
     exposed: dict[Offset, int] = field(default_factory=dict)
     losses: dict[BrokerId, Loss] = field(default_factory=dict)

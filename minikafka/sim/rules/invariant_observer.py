@@ -91,13 +91,12 @@ class InvariantObserver:
     def on_log_opened(self, log: PartitionLog) -> None:
         """Compare the log on the disk with the log before the crash."""
         partition_model = self._model.get_or_create_partition(log)
+        self._keep_watermark(partition_model)
         old = partition_model.chains.get(self._id)
         start = log.segments[0].base_offset
         root_hash = partition_model.hash_before_log_start(start, old)
         losses = self._model.disk_losses(self._id)
         chain = partition_model.chains[self._id] = BatchHashChain(log, start, root_hash, losses)
-        if old is not None:
-            chain.earlier_watermark = max(old.earlier_watermark, old.log.high_watermark)
         self._record_producer_reload(partition_model, chain, is_start=True)
         batches, damaged = read_batches_until_damage(log)
         self._append_to_chain_and_run_checks(log, partition_model, chain, batches, old)
@@ -301,7 +300,13 @@ class InvariantObserver:
             if partition_model.name in names:
                 self._forget_replica(partition_model)
 
+    def _keep_watermark(self, partition_model: PartitionModel) -> None:
+        if (chain := partition_model.chains.get(self._id)) is not None:
+            earlier = partition_model.earlier_watermarks
+            earlier[self._id] = max(earlier.get(self._id, 0), chain.log.high_watermark)
+
     def _forget_replica(self, partition_model: PartitionModel) -> None:
+        self._keep_watermark(partition_model)
         for known in (partition_model.chains, partition_model.losses, partition_model.kept, partition_model.closed_at):
             known.pop(self._id, None)
         partition_model.deleted_below.pop(self._id, None)

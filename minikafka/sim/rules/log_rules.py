@@ -289,11 +289,12 @@ def _check_restart_does_not_raise_watermark(open_event: OpenEvent) -> str | None
     """A restart does not raise the high watermark of a replica.
 
     The checkpoint can be that of an earlier process, if the last one lost committed records and
-    copied them again.
+    copied them again. It can also be that of a replica which was moved away and back.
     """
     log = open_event.log
+    earlier = open_event.expected.earlier_watermarks.get(open_event.broker, 0)
     known = 0 if open_event.old is None else open_event.old.log.high_watermark
-    last = open_event.expected.last_committed_batch_below(min(log.high_watermark, open_event.chain.earlier_watermark))
+    last = open_event.expected.last_committed_batch_below(min(log.high_watermark, earlier))
     if last is not None and open_event.chain.matches_through(last):
         known = max(known, last.next_offset)
     if log.high_watermark > max(known, log.log_start_offset):

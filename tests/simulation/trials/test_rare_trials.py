@@ -48,6 +48,10 @@ def test_converged_restarts_a_broker_whose_former_process_has_registered_late():
     assert stuck == "violation:L2", "find another seed"
 
 
+def test_checkpoint_of_a_replica_that_was_moved_away_and_back_is_no_violation():
+    assert verdict(130037, "admin", seconds=60) == "ok"
+
+
 def test_trial_requests_an_unclean_election_if_only_a_removed_replica_is_eligible():
     assert verdict(70013, "storm", f"{__name__}:run_with_slow_shutdowns") == "ok"
     assert verdict(70013, "storm", f"{__name__}:run_without_elections") == "violation:R21", "find another seed"

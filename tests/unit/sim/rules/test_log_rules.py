@@ -292,7 +292,7 @@ def test_high_watermark_checkpoint_may_cover_only_committed_records_after_a_rest
     world = World()
     old = world.log(1, batch(0), batch(1))
     new = world.log(1, batch(0), batch(1))
-    new.log.high_watermark = new.earlier_watermark = 2
+    new.log.high_watermark = world.expected.earlier_watermarks[1] = 2
     assert wrong("opened", opened(world, 1, old)) == ["R7"]
     world.expected.committed = list(new.entries)
     assert wrong("opened", opened(world, 1, old)) == []
