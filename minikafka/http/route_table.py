@@ -89,7 +89,7 @@ _READING = (
     Route("GET", "/v1/faults", "faults", "List the request faults.",
           fault_routes.list_faults, structs.FaultsBody),
     Route("GET", "/v1/requests", "requests", "List the most recent client requests, newest last.",
-          fault_routes.list_requests, structs.RequestsBody, query=structs.RequestsQuery, errors=(409,)),
+          fault_routes.list_requests, structs.RequestsBody, query=structs.RequestsQuery, errors=(404, 409)),
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
           "hello, with the current state; then state, leader, isr, replicas, watermark or offsets, "
           "broker, controller, quorum, topic_created, topic_deleted, partition, heal, fault, "
