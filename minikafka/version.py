@@ -2,4 +2,4 @@
 
 __all__ = ["__version__"]
 
-__version__ = "0.13.0"
+__version__ = "0.14.0.dev0"

@@ -32,20 +32,18 @@ EXAMPLES = examples_that_need_a_command()
 DJANGO = (
     "-o DJANGO_SETTINGS_MODULE=settings -o 'kafka_env=KAFKA_SERVERS={addresses}' -o 'kafka_options=topics=[\"orders\"]'"
 )
-INSTALL_QUIX = "pip install -q --only-binary :all: 'quixstreams>=3.28'"
-"""Part of its example's command, so that the other examples run even if it has no build for this Python."""
+QUIX_EXAMPLE = "coming_from_other_tools_157.py"
 COMMANDS = {
     ("invoices.py",): ("minikafka check --episode kill-after-commit -- python invoices.py", 1, "\nLost: "),
     ("coming_from_other_tools_95.py",): ("pytest coming_from_other_tools_95.py", 0, " 1 passed"),
-    ("coming_from_other_tools_155.py",): (f"{INSTALL_QUIX} && pytest coming_from_other_tools_155.py", 0, " 1 passed"),
-    ("stored_data_157.py",): ("python stored_data_157.py && echo imported", 0, "imported"),
+    ("stored_data_257.py",): ("python stored_data_257.py && echo imported", 0, "imported"),
     ("settings.py", "test_shop.py"): (f"python -m pytest {DJANGO} test_shop.py", 0, " 1 passed"),
 }
 """By the files that it runs: a command, its exit code, and a part of its output."""
 
 
 def test_each_example_that_is_recorded_as_not_run_has_a_command() -> None:
-    assert {each.file for each in EXAMPLES} == {file for files in COMMANDS for file in files}
+    assert {each.file for each in EXAMPLES} == {QUIX_EXAMPLE, *(file for files in COMMANDS for file in files)}
 
 
 @pytest.fixture(scope="module")
@@ -74,3 +72,13 @@ def test_examples_work_with_what_their_pages_provide(project: tuple[Path, dict[s
             failures[files[-1]] = f"`{command}` has another result"
             reports.append(str(error))
     assert_intended("examples with setup", failures, "\n".join(reports))
+
+
+@pytest.mark.nightly
+@pytest.mark.timeout(1800)
+def test_example_with_quix_streams_works(project: tuple[Path, dict[str, str]]) -> None:
+    try:
+        run("pip install -q --only-binary :all: 'quixstreams>=3.28'", *project)
+    except AssertionError:
+        pytest.skip("Quix Streams cannot be installed on this Python, as its page says")
+    assert " 1 passed" in run(f"pytest {QUIX_EXAMPLE}", *project)
