@@ -140,7 +140,8 @@ class GroupLedger:
                     if (start, stop) not in readable:
                         readable[start, stop] = list(readable_records(log, start, stop))
                 if records := RecordSet(piece for start, stop, _ in left for piece in readable[start, stop]):
-                    trail.on_deleted(records, reason, progress.committed or 0)
+                    skipped_until = trail.skipped_until(progress.last_resume_offset, log.log_start_offset)
+                    trail.on_deleted(records, reason, progress.committed or 0, skipped_until)
 
     def on_topic_deleted(self, replica: Replica) -> None:
         """Forget a partition, except for the positions that consumers may carry into a new topic of this name."""

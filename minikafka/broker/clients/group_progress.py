@@ -63,6 +63,11 @@ class GroupProgress:
         """What all trails have in common."""
         return Past(self.committed, self.is_offset_gone, self.has_dropped_offset, self.former_positions, self.rewind)
 
+    @property
+    def last_resume_offset(self) -> Offset | None:
+        """The offset that the group had for its last consumer, even if that has expired since."""
+        return None if self.is_offset_gone or self.has_dropped_offset else self.committed
+
     def copy(self) -> GroupProgress:
         """Return a copy whose trails follow the same connections."""
         trails = [each.copy() for each in self.trails]
@@ -195,7 +200,7 @@ class GroupProgress:
         is_former = offset in (self.former_positions or ())
         # A consumer that has outlived its topic may commit its old position after it has prefetched in the new one.
         may_be_late = is_former and self.asked is None and self.committed in (None, offset)
-        self.committed, self.has_dropped_offset = offset, False
+        self.committed, self.has_dropped_offset, self.is_offset_gone = offset, False, False
         if may_be_late and any(each.explains(offset) and (is_retry or offset < each.highest) for each in self.trails):
             self.doubtful_commit = offset
             return
@@ -213,7 +218,7 @@ class GroupProgress:
         """Follow an offset that a tool has set."""
         for trail in self.trails:
             trail.reset(move, self.past, now_ms)
-        self.committed, self.has_dropped_offset, self.asked = move.offset, False, None
+        self.committed, self.has_dropped_offset, self.is_offset_gone, self.asked = move.offset, False, False, None
 
     def end_transaction(self, producer_id: ProducerId, *, is_committed: bool) -> None:
         """Take back the commit of an aborted transaction."""

@@ -59,7 +59,7 @@ class Past(NamedTuple):
 
     Args:
         committed: its last offset, even if that has expired.
-        is_offset_gone: when a consumer last asked, the coordinator no longer had an offset that the group once had.
+        is_offset_gone: a consumer has found that the group's offset has expired, and none was committed since.
         has_dropped_offset: a client has committed a negative offset since, as kafkajs does before a reset.
         former_positions: the offsets that it had reached in a deleted topic of this name.
         rewind: the last time that its offset has gone back.
@@ -162,6 +162,11 @@ class Trail:
     def next_unconfirmed(self) -> Offset:
         """The offset from which its consumer still has to commit."""
         return min([self.start, *(piece[0] for piece in self.pending[:1])])
+
+    def skipped_until(self, resume_offset: Offset | None, log_start: Offset) -> Offset:
+        """Return where its consumer has last begun; 0 if the next one starts at a commit, which undoes a later seek."""
+        resumes = not self.is_running and resume_offset is not None and log_start <= resume_offset
+        return self.start if self.has_position and not resumes else 0
 
     def catch_up(self) -> None:
         """Evaluate the responses since the last call."""
@@ -402,11 +407,9 @@ class Trail:
 
     # --- deletions, and the limit on memory ---
 
-    def on_deleted(self, records: RecordSet, reason: DeletionReason, committed: Offset) -> None:
+    def on_deleted(self, records: RecordSet, reason: DeletionReason, committed: Offset, skipped_until: Offset) -> None:
         """Keep the offsets of deleted records that no commit has confirmed."""
-        passed = records.between(0, committed)
-        if self.has_position:
-            passed |= records.between(0, self.start) - RecordSet(self.pending)
+        passed = records.between(0, committed) | (records.between(0, skipped_until) - RecordSet(self.pending))
         for key, part in ((None, passed), (reason, records - passed)):
             if part:
                 self.deleted[key] = self.deleted.get(key, RecordSet()) | part

@@ -187,7 +187,9 @@ class MissFinder:
         committed = self._offsets.get(partition)
         # An offset that the ledger has not seen is older than the ledger.
         known_from = (committed or 0) if progress.committed is None else trail.known_from
-        return PartitionGaps(trail, log, committed, known_from, progress.doubtful_commit, first_lost).gaps()
+        return PartitionGaps(
+            trail, log, committed, progress.last_resume_offset, known_from, progress.doubtful_commit, first_lost
+        ).gaps()
 
     def _first_lost_offset(self, partition: TopicPartition) -> float:
         losses = self._brokers.losses.report(partition.topic).losses

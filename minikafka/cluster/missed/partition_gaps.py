@@ -40,6 +40,7 @@ class PartitionGaps:
     Args:
         log: None if the partition has no running leader.
         committed: the offset that the coordinator has now.
+        last_resume_offset: as in `GroupProgress`.
         known_from: nothing is known below this offset.
         doubtful_commit: as in `GroupProgress`.
         first_lost_offset: returns the lowest offset at which the partition has lost a record, or infinity.
@@ -50,6 +51,7 @@ class PartitionGaps:
         trail: Trail,
         log: CommittedLog | None,
         committed: Offset | None,
+        last_resume_offset: Offset | None,
         known_from: Offset,
         doubtful_commit: Offset,
         first_lost_offset: Callable[[], float],
@@ -57,6 +59,7 @@ class PartitionGaps:
         self._trail = trail
         self._log = log
         self._committed = committed
+        self._resumes_at = last_resume_offset if committed is None else committed
         self._known_from = known_from
         self._doubtful_commit = doubtful_commit
         self._first_lost_offset = first_lost_offset
@@ -68,9 +71,7 @@ class PartitionGaps:
             yield from self._explain(records.between(self._known_from, inf) - trail.confirmed, reason, is_deleted=True)
         if log is None or log.log is None:
             return
-        # The next consumer starts at the commit, which undoes a later seek.
-        resumes = not trail.is_running and self._committed is not None and log.start <= committed
-        start = trail.start if trail.has_position and not resumes else 0
+        start = trail.skipped_until(self._resumes_at, log.start)
         # The successor of a closed consumer does not continue behind the records that were prefetched.
         position = trail.end if trail.is_running else start
         end = min(max(committed, position), log.stable_end)
