@@ -236,6 +236,8 @@ class Trail:
                 self._explain_jump(origin, move, past)
             else:
                 self.explain_start(move, past)
+            # A commit since the question shows that the consumer has gone on from there, with what it was sent.
+            keeps_records |= is_same and question.offset is not None and question.offset < (past.committed or 0)
         is_handed_over = not keeps_records or claim.consumer.tenure is not self.tenure
         if question is not None and question.offset in (None, offset) and is_handed_over:
             self._hand_over(claim.consumer.tenure, offset, past.rewind)
@@ -285,6 +287,8 @@ class Trail:
             self._add_skip(0, move._replace(offset=reading.first_offset), "recreated")
         elif past.committed is not None and not predecessors:
             self._explain_jump(max(past.committed, self.highest), move._replace(offset=reading.first_offset), past)
+        elif not (self.sent or self.skips or predecessors):
+            self._add_skip(0, move._replace(offset=reading.first_offset), "seek")
         if claim.consumer is not self.consumer:
             self.pending, self.highest = [], move.offset
         self.lowest = 0
@@ -402,7 +406,8 @@ class Trail:
 
     def reset(self, move: Move, past: Past, now_ms: int) -> None:
         """Follow an offset that a tool has set."""
-        self._add_skip(max(past.committed or 0, self.last_start_at_end), move, "reset")
+        deleted_end = max((end for each in self.deleted.values() for _, end, _ in each), default=0)
+        self._add_skip(max(past.committed or 0, self.last_start_at_end, deleted_end), move, "reset")
         self.last_start_at_end, self.reset_ms = min(self.last_start_at_end, move.offset), now_ms
 
     # --- deletions, and the limit on memory ---
