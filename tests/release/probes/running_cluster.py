@@ -75,6 +75,7 @@ def _probe_other_clusters(prober: Prober) -> None:
     _probe_event_of_race(prober)
     _probe_lost_records(prober)
     _probe_missed_records(prober)
+    _probe_duplicates_and_traces(prober)
 
 
 def _probe_voters(prober: Prober) -> None:
@@ -145,6 +146,23 @@ def _probe_missed_records(prober: Prober) -> None:
         prober.command(f"lost --group billing {commands.PATIENT}")
         wait = {"group": "billing", "timeout": 0.1}
         api.probe("POST /v1/waits/consumed", wait, case="missed")
+
+
+def _probe_duplicates_and_traces(prober: Prober) -> None:
+    """Write one record twice, and ask what has happened to it, by route and by command."""
+    with Cluster(1, topics=["orders"]) as cluster, HttpServer(cluster) as server:
+        os.environ["MINIKAFKA_HTTP"] = server.url
+        api = HttpClient(prober, server.url, {"topic": "orders", "partition": 0})
+        cluster.produce("orders", b"tea", key=b"order")
+        prober.command(f"duplicates orders {commands.PATIENT}", name="duplicates (there is none)")
+        cluster.produce("orders", b"tea", key=b"order")
+        api.probe("GET /v1/duplicates?topic=orders")
+        api.probe("GET /v1/summary")
+        api.probe("GET /v1/trace?text=tea")
+        api.probe("GET /v1/trace/progress?text=tea")
+        api.probe("GET /v1/topics/{topic}/partitions/{partition}/history?offset=1")
+        for line in ("duplicates orders", "summary", "trace tea"):
+            prober.command(f"{line} {commands.PATIENT}")
 
 
 def _probe_events_of_coordinators(prober: Prober) -> None:
