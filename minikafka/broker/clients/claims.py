@@ -24,10 +24,16 @@ class Question(NamedTuple):
 
 
 class Start(NamedTuple):
-    """Where a connection began for a claim, and the edge of the log if the client had looked that offset up."""
+    """Where a connection began for a claim.
+
+    Args:
+        origin: the edge of the log, if the client had looked that offset up.
+        is_early: it had done so before it got its committed offset, so it is about to choose again.
+    """
 
     offset: Offset
     origin: LogEdge | None
+    is_early: bool
 
 
 @dataclass(slots=True, eq=False)

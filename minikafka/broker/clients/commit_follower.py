@@ -136,7 +136,9 @@ class CommitFollower:
             or any(each.is_running and each.reading and may_commit(each.reading) for each in possible)
         ):
             return False
-        if explaining and move.offset != progress.committed and not may_precede_fetch:
+        # A position in a deleted topic says nothing about the connections that read the new one.
+        may_be_former = progress.committed is None and move.offset in (progress.former_positions or ())
+        if explaining and move.offset != progress.committed and not (may_precede_fetch or may_be_former):
             self._settle(progress, [each for each in possible if each in explaining or each in starting])
         if unexplained := [each for each in progress.trails if not each.explains(move.offset) and each not in starting]:
             log_end = self._log_end(commit.partition)

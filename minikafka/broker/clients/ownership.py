@@ -138,7 +138,8 @@ class Ownership:
                 continue
             claim = self._claims.claim_for(consumer, reading)
             if claim is not None and reading in claim.takers:
-                if not (claim.question and claim.is_asked_late and self._begins_anew(claim, reading, found_end_ms)):
+                is_due = claim.is_asked_late or claim.takers[reading].is_early
+                if not (claim.question and is_due and self._begins_anew(claim, reading, found_end_ms)):
                     continue
                 claim = self._claims.add(
                     Claim(consumer, claim.partition, claim.question.answered_ms, [reading], claim.question)
@@ -272,7 +273,9 @@ class Ownership:
         connection, consumer = reading.connection, claim.consumer
         assert connection.client_id == consumer.client_id
         assert not connection.is_proven or claim.group in connection.owners
-        claim.takers[reading] = Start(reading.start, reading.run_origin)
+        lookup = None if reading.run_origin is None else connection.lookups.get((reading.partition, reading.run_origin))
+        is_early = lookup is not None and claim.question is not None and lookup.at_ms < claim.question.answered_ms
+        claim.takers[reading] = Start(reading.start, reading.run_origin, is_early)
         if claim.group not in connection.owners:
             self._with_new_owner[connection] = None
         connection.owners[claim.group] = consumer

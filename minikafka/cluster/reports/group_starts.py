@@ -62,7 +62,7 @@ def _explain_start(claim: Claim) -> tuple[Offset | None, str]:
     assert claim.question is not None
     committed = claim.question.offset
     had = "it had no committed offset" if committed is None else f"it had committed offset {committed}"
-    starts = [claim.takers[each] for each in claim.possible_takers()]
+    starts = [(claim.takers[each].offset, claim.takers[each].origin) for each in claim.possible_takers()]
     if not claim.is_met() or any(each != starts[0] for each in starts):
         return None, had
     offset, origin = starts[0]
