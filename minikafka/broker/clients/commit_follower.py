@@ -124,6 +124,7 @@ class CommitFollower:
                 and not any(each in trail.cursors for trail in possible)
                 if not each.connection.owners
                 or group.name in each.connection.owners
+                or (each.connection.may_have_no_group and not commit.is_members)
                 or (may_take_over and not each.connection.is_proven)
             ]
             if self._adopt(progress, consumer, readings, move, now_ms, may_be_closed=is_known and not explaining):

@@ -347,7 +347,8 @@ class Trail:
 
     def _explain_jump(self, origin: Offset, move: Move, past: Past) -> None:
         # Sarama and kafka-go compare their offset with the edges of the log, and never fetch out of range.
-        is_out_of_range = move.was_refused or (origin < move.log_start and move.found_end_ms >= 0)
+        had_offset = origin > 0 or past.committed is not None
+        is_out_of_range = move.was_refused or (had_offset and origin < move.log_start and move.found_end_ms >= 0)
         former = past.former_positions
         is_carried_over = origin == 0 and self.claim is None and past.committed is None
         # A consumer can commit its position in the deleted topic once more, and its successor begins there.

@@ -28,9 +28,13 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
             return GroupMisses(name, is_known=False)
         if group.coordinator is not None and group.state != "Dead":
             group = GroupWorkReader(brokers, KnownClients(brokers), group).group_with_all_partitions()
-            return MissFinder(
-                brokers, name, {key: each.committed for key, each in group.offsets.items()}, bytes_max
-            ).misses()
+            offsets = {key: each.committed for key, each in group.offsets.items()}
+            topics = {key.topic for key in offsets}
+            # A consumer with `assign()` can seek in one partition, and ask for its offsets only in the others.
+            for each in () if known is None or group.protocol_type else known.progress.values():
+                if each.claim is not None and each.partition.topic in topics:
+                    offsets.setdefault(each.partition, None)
+            return MissFinder(brokers, name, offsets, bytes_max).misses()
         has_coordinator = True
     except KafkaError:
         has_coordinator = False

@@ -14,7 +14,7 @@ from minikafka.cluster.missed.miss_finder import MissFinder
 from tests.judges.misses.runs import run_on_sockets, simulate
 
 SEEDS = (0, 1, 7, 54, 57, 67, 93, 126, 129, 166, 190, 205, 243, 269, 270, 317, 324, 348, 415, 420, 421, 451)
-SEEDS += (752, 790, 831, 1021, 1022, 1307, 1322, 1391, 1657, 1799)
+SEEDS += (752, 790, 831, 1021, 1022, 1307, 1322, 1391, 1657, 1799, 1884, 2089, 2218)
 """From 7 on, each has shown a bug, most of them with `assign()` or a re-created topic."""
 
 
