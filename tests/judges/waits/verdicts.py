@@ -433,7 +433,11 @@ class _Consumed(_Rules):
         if self.has_late_namesake_without_group(topic) or (record.how == "aborted" and self.has_namesake(topic)):
             return "namesake"
         has_committed = not (self.call.committed or {}).items() <= self.plan.old_commits.items()
-        return "seeking namesake" if self.seeks_beside_a_starting_namesake(topic) and not has_committed else ""
+        # If both consumers read the same committed records, no commit shows whose connection gets the aborted ones.
+        other = self.plan.bystander
+        is_hidden = record.how == "aborted" and other is not None and other.isolation == "read_committed"
+        is_open = is_hidden or not has_committed
+        return "seeking namesake" if is_open and self.seeks_beside_a_starting_namesake(topic) else ""
 
     def _is_untied(self, topic: str) -> bool:
         """Return True if no request of some process has shown that it reads this topic for the group."""
