@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, put_newest
+from minikafka.broker.clients.connections import NO_POSITION, ClientConnection
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
 from minikafka.broker.fetch.fetch_sessions import TargetKey
@@ -93,17 +93,14 @@ def record_refusals(
     context: RequestContext, reader: ClientConnection, targets: Mapping[TargetKey, FetchTarget], response: FetchResponse
 ) -> None:
     """Record the partitions in which a fetch proves no position."""
-    names = context.broker.image.topic_names
+    image = context.broker.image
     for topic in response.topics:
-        name = topic.name or (topic.topic_id and names.get(topic.topic_id))
+        name = topic.name or (topic.topic_id and image.topic_names.get(topic.topic_id))
         for partition in (each for each in topic.partitions if each.error_code in _REFUSED_POSITION):
             # A fetch is recorded under the topic's name or its id.
             for key in ((name, partition.index), (topic.topic_id, partition.index)):
                 if key in reader.fetch_times:
                     reader.fetch_times[key] = NO_POSITION
-                if name and partition.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
-                    put_newest(reader.out_of_range, TopicPartition(name, partition.index), None)
-                    if key in targets:
-                        put_newest(
-                            reader.refused_offsets, TopicPartition(name, partition.index), targets[key].fetch_offset
-                        )
+                if name in image.topics and key in targets and partition.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
+                    place = image.topics[name].topic_id, TopicPartition(name, partition.index)
+                    context.broker.clients.fetches.on_out_of_range(reader, *place, targets[key].fetch_offset)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from minikafka.broker.clients.claims import Claim, Question, Taking
+from minikafka.broker.clients.claims import Claim, Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading
 from minikafka.broker.purgatory import Condition
 from minikafka.core.base.ids import TopicPartition
@@ -37,8 +37,10 @@ class ClaimTable:
             for other in self._of_group(consumer.group, claim.partition):
                 if other is not claim:
                     self._remove(other)
-        for revoked in [each for each in self._claims_of.get(consumer, {}).values() if each.partition not in assigned]:
-            self._remove(revoked)
+        # A member gets nothing while its topic is being re-created, and still sends the fetches that it had prepared.
+        for former in list(self._claims_of.get(consumer, {}).values()) if assigned else ():
+            if former.partition not in assigned:
+                self._remove(former)
         for claim in claims:
             if self.claim_of(consumer, claim.partition) is None:
                 self.add(claim)
@@ -48,8 +50,6 @@ class ClaimTable:
     def _renewed_claim(self, consumer: Consumer, partition: TopicPartition, now_ms: int) -> Claim:
         """Keep a claim whose consumer is about to fetch, because it asks no more after an incremental rebalance."""
         claim = self.claim_of(consumer, partition)
-        if claim is not None and claim.question is None and claim.is_weak and claim.has_presumed_takers():
-            return claim  # a rebalance is no evidence for its takers
         if claim is None or claim.question is None or claim.takers or claim.holders():
             return Claim(consumer, partition, now_ms, self.latest_readings(consumer.group, partition))
         claim.is_kept = True
@@ -200,7 +200,7 @@ class ClaimTable:
 
     def claims_that_reset_in_place(
         self, connection: ClientConnection, partition: TopicPartition, now_ms: int
-    ) -> Iterator[Taking]:
+    ) -> Iterator[tuple[Claim, Reading]]:
         """Yield the claims, with their readings, of the running consumers that may have looked up a log's end."""
         if partition in connection.partitions:
             reading = connection.partitions[partition]
@@ -217,11 +217,5 @@ class ClaimTable:
             ]
         for claim, reading in found:
             is_namesake = reading.connection.client_id == connection.client_id
-            if (
-                claim is not None
-                and claim.question
-                and (claim.is_asked_late or not claim.takers)
-                and is_namesake
-                and reading.connection.is_open
-            ):
-                yield Taking(claim, reading)
+            if claim is not None and claim.awaits_start_of(reading) and is_namesake and reading.connection.is_open:
+                yield claim, reading

@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from minikafka.broker.clients.connections import ClientConnection, Consumer, LogEdge, Reading
+from minikafka.broker.clients.connections import Consumer, LogEdge, Reading
+from minikafka.broker.clients.seats import Seat
 from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 
 
@@ -31,6 +32,7 @@ class Start(NamedTuple):
         is_early: it had done so before it got its committed offset, so it is about to choose again.
     """
 
+    seat: Seat
     offset: Offset
     origin: LogEdge | None
     is_early: bool
@@ -45,7 +47,6 @@ class Claim:
         former: the readings that have served the group before.
         is_held: True while its OffsetFetch waits, so that it cannot begin to fetch.
         is_kept: True if a rebalance has followed its question, so that an eager consumer asks again.
-        is_weak: True if its first taker did not fit the evidence well.
         takers: the readings that have begun for it, or may have.
     """
 
@@ -56,7 +57,6 @@ class Claim:
     question: Question | None = None
     is_held: bool = False
     is_kept: bool = False
-    is_weak: bool = False
     takers: dict[Reading, Start] = field(default_factory=dict)
 
     @property
@@ -66,22 +66,24 @@ class Claim:
 
     def possible_takers(self) -> list[Reading]:
         """Return the takers that have not turned out to read for others."""
-        return [each for each in self.takers if self.group in each.connection.owners]
+        return [each for each, start in self.takers.items() if each.connection in start.seat.occupants]
+
+    def _seats(self) -> list[Seat]:
+        return [self.takers[each].seat for each in self.possible_takers()]
 
     def is_met(self) -> bool:
-        """Return True if one of the takers must be the consumer's, because there are no more clients than takers."""
-        connections = [each.connection for each in self.possible_takers()]
-        if any(each.consumer is not None for each in connections):
-            return True
-        if not connections or any(len(each.owners) > len(connections) for each in connections):
-            return False
-        groups = {group for each in connections for group in each.owners}
-        return len(connections) >= len(groups) + any(each.may_have_no_group for each in connections)
+        """Return True if one of the takers must be the consumer's."""
+        return any(not each.may_be_vacant for each in self._seats())
+
+    @property
+    def is_weak(self) -> bool:
+        """True if no taker has begun where the consumer had to."""
+        return all(each.is_weak for each in self._seats())
 
     def has_presumed_takers(self) -> bool:
         """Return True if its takers are the consumer's only because they have begun to fetch for this claim."""
-        connections = [each.connection for each in self.possible_takers()]
-        return bool(connections) and not any(each.is_proven or each.owned_since_ms < self.at_ms for each in connections)
+        seats = self._seats()
+        return bool(seats) and not any(each.is_confirmed or each.opened_ms < self.at_ms for each in seats)
 
     def holders(self) -> list[Reading]:
         """Return the readings that serve it. A consumer may also go on with a connection, which is no event."""
@@ -92,48 +94,37 @@ class Claim:
         ]
         return [*self.possible_takers(), *continuing] if self.is_met() else continuing
 
-    def predecessors_at(self, broker: int) -> list[Reading]:
-        """Return the readings that a new one at this broker would succeed: the holders, or takers without a leader."""
-        takers = self.possible_takers()
-        is_displaced = all(
-            each.connection.broker != broker or not (each.connection.is_open or each.connection.has_left)
-            for each in takers
+    def is_served_without(self, seat: Seat, reading: Reading) -> bool:
+        """Return True if a new reading succeeds those that have served it, instead of competing with them."""
+        return any(
+            seat not in each.seats or (each.connection is reading.connection and each in self.takers)
+            for each in self.holders() or self.possible_takers()
+            if each is not reading
         )
-        return self.holders() or (takers if is_displaced else [])
 
-    @property
-    def is_asked_late(self) -> bool:
-        """True if the consumer has asked for its offset after a connection had begun for it."""
-        return self.question is not None and self.at_ms < self.question.answered_ms
+    def awaits_start_of(self, reading: Reading) -> bool:
+        """Return True if the consumer has asked for its offset, and a reading has not chosen its position since."""
+        if self.question is None:
+            return False
+        return reading not in self.takers or self.at_ms < self.question.answered_ms or self.takers[reading].is_early
 
     def may_continue(self, reading: Reading) -> bool:
         """Return True if a reading is this consumer's. After a reconnection, it may look like another consumer."""
         owner = reading.connection.owners.get(self.group)
-        return owner is not None and (owner is self.consumer or not owner.connection.is_open)
+        if owner is None or owner is self.consumer:
+            return owner is not None
+        others = (each for seat in reading.seats if seat.consumer is owner for each in seat.occupants)
+        return not owner.connection.is_open and not any(
+            each.has_left for each in others if each is not reading.connection
+        )
 
     def latest_readings(self) -> list[Reading]:
         """Return the readings that a later claim of the group has to know."""
         return [each for each in dict.fromkeys(self.holders() or self.former) if self.group in each.connection.owners]
 
-    def may_use(self, connection: ClientConnection) -> bool:
-        """Return False if the consumer is known to have another isolation level than a connection."""
-        known = [each for each in self.consumer.readers if each.consumer is self.consumer]
-        known += [each.connection for each in self.possible_takers()] if self.is_met() else []
-        return not known or any(each.is_read_committed == connection.is_read_committed for each in known)
-
     def has_connection_to(self, broker: int) -> bool:
         """Return True if the consumer needs no new connection. Some clients open one for each partition."""
         return any(
-            each.broker == broker
-            and each.is_open
-            and each.consumer is self.consumer
-            and (self.partition in each.partitions or len({*each.partitions, *(key[0] for key in each.lookups)}) > 1)
-            for each in self.consumer.readers
+            each.broker == broker and each.is_open and not each.may_be_vacant and each.serves(self.partition)
+            for each in self.consumer.seats
         )
-
-
-class Taking(NamedTuple):
-    """A reading has begun for a claim, or may have."""
-
-    claim: Claim
-    reading: Reading

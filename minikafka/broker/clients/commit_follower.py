@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import (
     ClientConnection,
     Consumer,
+    Move,
     Reading,
 )
 from minikafka.broker.clients.group_history import GroupHistory
 from minikafka.broker.clients.group_ledger import GroupLedger
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.handovers import Committer
-from minikafka.broker.clients.trail import Move, Trail
+from minikafka.broker.clients.trail import Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
 
 if TYPE_CHECKING:
@@ -121,10 +123,11 @@ class CommitFollower:
                 | dict.fromkeys(consumer.readings_of(commit.partition))
                 if each.topic_id == topic_id
                 and may_commit(each)
+                and not consumer.has_confirmed_rival_of(each)
                 and not any(each in trail.cursors for trail in possible)
                 if not each.connection.owners
-                or group.name in each.connection.owners
-                or (each.connection.may_have_no_group and not commit.is_members)
+                or any(seat.consumer.group == group.name for seat in each.connection.seats)
+                or (_is_loosely_owned(each.connection) and not commit.is_members)
                 or (may_take_over and not each.connection.is_proven)
             ]
             if self._adopt(progress, consumer, readings, move, now_ms, may_be_closed=is_known and not explaining):
@@ -158,10 +161,16 @@ class CommitFollower:
             return False
         return offset == claim.question.offset or any(
             not holders or (each.is_open and claim.partition not in each.partitions)
-            for each in self._ledger.reads(topic_id, claim.partition.partition).looking
-            if each.client_id == claim.consumer.client_id and (lookup := each.lookups.get((claim.partition, "latest")))
-            if lookup.offset == offset and lookup.at_ms >= claim.at_ms
+            for each, _ in self._ends_found(claim, topic_id, offset)
         )
+
+    def _ends_found(self, claim: Claim, topic_id: TopicId, offset: Offset) -> Iterator[tuple[ClientConnection, int]]:
+        """Yield the namesakes that have got an offset as the end of the log since a claim, each with the time."""
+        for each in self._ledger.reads(topic_id, claim.partition.partition).looking:
+            lookup = each.lookups.get((claim.partition, "latest"))
+            is_namesake = each.client_id == claim.consumer.client_id
+            if is_namesake and lookup is not None and lookup.offset == offset and lookup.at_ms >= claim.at_ms:
+                yield each, lookup.at_ms
 
     def _explain_commit_of_start(
         self, progress: GroupProgress, topic_id: TopicId, consumer: Consumer, move: Move
@@ -170,8 +179,8 @@ class CommitFollower:
         claim = progress.asked
         if claim is None or claim.question is None or claim.question.offset is not None:
             return []
-        found_ms = self._ledger.found_edge_ms(consumer.connection, topic_id, progress.partition, "latest", move.offset)
-        if found_ms < claim.at_ms or claim.consumer.client_id != consumer.client_id:
+        found_ms = max((at_ms for _, at_ms in self._ends_found(claim, topic_id, move.offset)), default=-1)
+        if found_ms < 0 or claim.consumer.client_id != consumer.client_id:
             return []
         if not (consumer.member_id or consumer.readers or consumer.commits):
             return []  # a tool that resets a group to the end sends the same requests
@@ -212,12 +221,8 @@ class CommitFollower:
         return True
 
     def _settle(self, progress: GroupProgress, explaining: list[Trail]) -> None:
-        own, foreign = progress.settle(explaining)
-        for connection in own:
-            if (owner := connection.owners.get(progress.group)) is not None:
-                self._ledger.ownership.prove(connection, owner)
-        for connection in foreign:
-            self._ledger.ownership.exclude(connection, progress.group)
+        for seat, connections in progress.settle(explaining).items():
+            self._ledger.ownership.confirm(seat, connections)
 
     def on_returned(self, consumer: Consumer, partition: TopicPartition, topic: TopicImage, now_ms: int) -> None:
         """Give a member the connections that it may have opened before it has found its coordinator again."""
@@ -231,3 +236,9 @@ class CommitFollower:
             progress = self._ledger.progress(self._ledger.group(consumer.group), topic.topic_id, partition, topic)
             move = Move(0, topic.partitions[partition.partition].leader_epoch)
             progress.adopt(self._ledger.ownership.adopt(consumer, readings, now_ms), [], move)
+
+
+def _is_loosely_owned(connection: ClientConnection) -> bool:
+    return connection.may_have_no_group or all(
+        each.is_weak for each in connection.seats if connection in each.occupants
+    )

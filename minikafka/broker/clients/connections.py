@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
@@ -13,6 +13,7 @@ from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicI
 
 if TYPE_CHECKING:
     from minikafka.broker.clients.handovers import Tenure
+    from minikafka.broker.clients.seats import Seat
     from minikafka.core.base.deferred import Deferred
     from minikafka.core.records.batch import Batch
 
@@ -42,6 +43,34 @@ class Lookup(NamedTuple):
 
     offset: Offset
     at_ms: int
+
+
+class Move(NamedTuple):
+    """What is known about a new position or a commit.
+
+    Args:
+        found_end_ms: when the client last got this offset as the end of the log; negative if it did not.
+        refused: the client's former position, if that was out of range.
+        at_ms: the time of the fetch.
+    """
+
+    offset: Offset
+    epoch: LeaderEpoch
+    log_start: Offset = 0
+    found_end_ms: int = -1
+    refused: Offset | None = None
+    log_end: Offset = 0
+    at_ms: int = 0
+
+    @property
+    def was_refused(self) -> bool:
+        """True if the client's former position was out of range."""
+        return self.refused is not None
+
+    @property
+    def wanted(self) -> Offset:
+        """The offset at which the client has first tried to read."""
+        return self.offset if self.refused is None else self.refused
 
 
 @dataclass(slots=True)
@@ -82,12 +111,12 @@ class Consumer:
         member_id: empty if it has never joined.
         tenure: its present or last membership.
         is_assigned: True if its claims are those of its assignment.
-        reset_edge: where it went when it last had no valid offset, which shows its `auto.offset.reset`.
         asked_ms: when it first asked for the committed offset of each partition.
         first_commit_ms: None if it has not tried to commit.
         commits: the offsets that it has committed outside transactions.
         refused_commits: the offsets that it has tried to commit while their topic did not exist.
         readers: the connections that fetch for it, or may do so.
+        seats: those of its open connections, and the latest others.
     """
 
     group: str
@@ -98,12 +127,12 @@ class Consumer:
     tenure: Tenure | None = None
     has_left_group: bool = False
     is_assigned: bool = False
-    reset_edge: LogEdge | None = None
     asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
     first_commit_ms: int | None = None
     commits: dict[TopicPartition, Offset] = field(default_factory=dict)
     refused_commits: dict[TopicPartition, Offset] = field(default_factory=dict)
     readers: dict[ClientConnection, None] = field(default_factory=dict)
+    seats: dict[Seat, None] = field(default_factory=dict)
 
     @property
     def client_id(self) -> str:
@@ -125,6 +154,27 @@ class Consumer:
         """True if it has disconnected by itself, and not because of a broker or a fault."""
         return self.connection.has_left and not self.is_connected
 
+    @property
+    def may_have_left(self) -> bool:
+        """True if it has no coordinator, and a client has since closed a connection that may be its own."""
+        closed = (each.closed_ms for each in reversed(self.readers) if each.has_left)
+        return not self.connection.is_open and any(self.last_seen_ms <= each for each in closed)
+
+    @property
+    def latest_readers(self) -> Iterable[ClientConnection]:
+        """The connections of which one is its newest."""
+        return next((each.occupants for each in reversed(self.seats) if each.occupants), ())
+
+    def has_confirmed_rival_of(self, reading: Reading) -> bool:
+        """Return True if another connection to the same broker is known to be its own."""
+        seats = (each for each in self.seats if each.is_confirmed and reading.connection not in each.candidates)
+        return any(
+            each.broker == reading.connection.broker
+            and each.serves(reading.partition)
+            and all(own.is_open for own in each.occupants)
+            for each in seats
+        )
+
     def readings_of(self, partition: TopicPartition) -> list[Reading]:
         """Return the readings of a partition on the connections that may be its own."""
         return [each.partitions[partition] for each in self.readers if partition in each.partitions]
@@ -136,6 +186,9 @@ class Reading:
 
     Attributes:
         first_offset: where it began.
+        is_recreated: True if its connection has fetched a deleted topic of this name.
+        move: its start or its last jump.
+        seats: those for which a group has begun to follow it.
         origin, run_origin: the edge of the log, if the client had looked up that offset, or the start of this run.
         start, end, epoch: the records of the current run. `end` is also the offset of the next fetch.
         previous_end: the end of the run before.
@@ -152,6 +205,9 @@ class Reading:
     first_offset: Offset
     start: Offset
     end: Offset
+    is_recreated: bool = False
+    move: Move = field(init=False)
+    seats: dict[Seat, None] = field(default_factory=dict)
     origin: LogEdge | None = None
     run_origin: LogEdge | None = None
     previous_end: Offset = -1
@@ -221,7 +277,7 @@ class ClientConnection:
         owners: by group, the consumers for which it may fetch. Only `Ownership` changes this and the next three.
         may_have_no_group: True if it may also fetch for none of `owners`.
         is_proven: True if no later fact can change `owners`.
-        owned_since_ms: when it got its first owner.
+        seats: those for which it is a candidate.
         readings, partitions: the same readings, by the key of their fetches and by their partition.
         refused_offsets: the last offset of each partition that was out of range.
         out_of_range: the partitions that it has not fetched since.
@@ -249,7 +305,7 @@ class ClientConnection:
     owners: dict[str, Consumer] = field(default_factory=dict)
     may_have_no_group: bool = False
     is_proven: bool = False
-    owned_since_ms: float = inf
+    seats: dict[Seat, None] = field(default_factory=dict)
 
     first_fetch_ms: float = inf
     last_fetch_ms: int = NO_POSITION

@@ -7,19 +7,18 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from minikafka.broker.clients.claim_table import HOLD_MS
-from minikafka.broker.clients.claims import Taking
 from minikafka.broker.clients.connections import (
     ClientConnection,
     FetchKey,
     LogEdge,
     Lookup,
+    Move,
     Reading,
     put_newest,
 )
 from minikafka.broker.clients.group_ledger import READINGS_MAX, GroupLedger, Replica
 from minikafka.broker.clients.group_progress import GroupProgress
-from minikafka.broker.clients.trail import Move
-from minikafka.core.base.ids import Offset
+from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 
 if TYPE_CHECKING:
     from minikafka.core.log.partition_log import PartitionLog
@@ -37,16 +36,10 @@ class FetchFollower:
         log, partition, reading = replica.log, replica.topic_partition, connection.readings.get(key)
         if reading is not None and reading.topic_id != replica.topic_id:
             del connection.readings[key]
-            connection.partitions.pop(partition, None)
             reading = None
-        offsets = range(log.log_start_offset, log.log_end_offset + 1)
-        if offset not in offsets:
-            refused = self._ledger.reads(replica.topic_id, partition.partition).refused
-            put_newest(refused, connection, connection.last_fetch_ms, READINGS_MAX)
-            for progress in () if reading is None else self._followers(reading):
-                for trail in progress.trails:
-                    if reading in trail.cursors:
-                        trail.drop_pending_from(offset)
+        if not log.log_start_offset <= offset <= log.log_end_offset:
+            if reading is not None:
+                self._drop_pending(reading, offset)
             return None
         if reading is None or reading.end != offset:
             self._take_over_refusal(connection, replica, offset)
@@ -54,19 +47,32 @@ class FetchFollower:
             reading = Reading(
                 connection, key, partition, replica.topic_id, connection.last_fetch_ms, offset, offset, offset
             )
+            reading.is_recreated = partition in connection.partitions
+            reads = self._ledger.reads(replica.topic_id, partition.partition)
             connection.readings[key] = connection.partitions[partition] = reading
-            move = self._move(reading, log)
+            self._note_move(reading, log)
             if not connection.is_proven:
-                put_newest(
-                    self._ledger.reads(replica.topic_id, partition.partition).unproven, reading, None, READINGS_MAX
-                )
-            self._follow(self._ledger.ownership.on_new_reading(reading, offsets), log, {reading: move})
+                put_newest(reads.unproven, reading, None, READINGS_MAX)
+            self._ledger.ownership.on_new_reading(reading)
         else:
             reading.topic_id = replica.topic_id  # a delivery compares the objects, which is quicker
             if reading.end != offset or partition in connection.out_of_range:
                 self._jump(reading, offset, log)
         connection.out_of_range.pop(partition, None)
         return reading
+
+    def _drop_pending(self, reading: Reading, offset: Offset) -> None:
+        for trail in (trail for each in self._followers(reading) for trail in each.trails if reading in trail.cursors):
+            trail.drop_pending_from(offset)
+
+    def on_out_of_range(
+        self, connection: ClientConnection, topic_id: TopicId, partition: TopicPartition, offset: Offset
+    ) -> None:
+        """Note that a response has refused an offset."""
+        put_newest(connection.out_of_range, partition, None)
+        put_newest(connection.refused_offsets, partition, offset)
+        refused = self._ledger.reads(topic_id, partition.partition).refused
+        put_newest(refused, connection, connection.last_fetch_ms, READINGS_MAX)
 
     def _take_over_refusal(self, connection: ClientConnection, replica: Replica, offset: Offset) -> None:
         """Give a connection the refusal that another broker has sent its client, if it now begins at a log's edge.
@@ -81,28 +87,24 @@ class FetchFollower:
         found_ms = max(found_at("earliest", offset), found_at("latest", offset))
         for other, refused_ms in refused.items():
             is_related = other.client_id == connection.client_id and other.broker != connection.broker
-            if is_related and partition in other.out_of_range and refused_ms <= found_ms < refused_ms + HOLD_MS:
-                connection.out_of_range[partition] = other.out_of_range.pop(partition)
-                if partition in other.refused_offsets:
-                    connection.refused_offsets[partition] = other.refused_offsets[partition]
+            if is_related and partition in other.refused_offsets and refused_ms <= found_ms < refused_ms + HOLD_MS:
+                connection.out_of_range[partition] = other.out_of_range.pop(partition, None)
+                connection.refused_offsets[partition] = other.refused_offsets[partition]
                 return
 
     def _jump(self, reading: Reading, offset: Offset, log: PartitionLog) -> None:
         followers = self._followers(reading)
         reading.begin_run(offset)
-        move = self._move(reading, log)
-        takings = self._ledger.ownership.on_moved(reading, is_new=False, found_end_ms=move.found_end_ms)
-        taken = {taking.claim.group for taking in takings}
+        self._note_move(reading, log)
+        for trail in (trail for each in followers for trail in each.trails if reading in trail.cursors):
+            trail.cursors[reading] = offset
+        taken = self._ledger.ownership.on_moved(reading)
         for progress in followers:
-            for trail in progress.trails:
-                if reading in trail.cursors:
-                    trail.cursors[reading] = offset
             if progress.group not in taken:
-                progress.jump(reading, move)
-        self._follow(takings, log, {reading: move})
+                progress.jump(reading, reading.move)
 
-    def _move(self, reading: Reading, log: PartitionLog) -> Move:
-        """Return the facts about the start of a reading's current run."""
+    def _note_move(self, reading: Reading, log: PartitionLog) -> None:
+        """Store the facts about the start of a reading's current run."""
         connection, offset = reading.connection, reading.start
         found_at = partial(self._ledger.found_edge_ms, connection, reading.topic_id, reading.partition)
         found_ms = found_at("latest", offset)
@@ -110,25 +112,16 @@ class FetchFollower:
         reading.run_origin = "earliest" if is_earliest else "latest" if found_ms >= 0 else None
         if not reading.run_count:
             reading.origin = reading.run_origin
-        return Move(
-            offset,
-            log.epochs.latest_epoch,
-            log.log_start_offset,
-            found_ms,
-            reading.partition in connection.out_of_range,
-        )
-
-    def _follow(self, takings: list[Taking], log: PartitionLog, moves: dict[Reading, Move]) -> None:
-        for claim, reading in takings:
-            if reading not in moves:
-                moves[reading] = self._move(reading, log)
-            progress = self._ledger.progress(self._ledger.group(claim.group), reading.topic_id, reading.partition)
-            progress.take(claim, reading, moves[reading])
+        was_refused = reading.partition in connection.out_of_range
+        refused = connection.refused_offsets.get(reading.partition, offset) if was_refused else None
+        epoch, start, end = log.epochs.latest_epoch, log.log_start_offset, log.log_end_offset
+        reading.move = Move(offset, epoch, start, found_ms, refused, end, connection.last_fetch_ms)
 
     def _followers(self, reading: Reading) -> list[GroupProgress]:
         """Return the entries that follow a reading, ready for a change."""
         groups = self._ledger.reads(reading.topic_id, reading.partition.partition).groups
-        followers = [groups[name] for name in reading.connection.owners if name in groups]
+        names = dict.fromkeys(each.consumer.group for each in reading.seats)
+        followers = [groups[name] for name in names if name in groups]
         for progress in followers:
             progress.catch_up(ends_steady=True)
         return followers
@@ -150,6 +143,13 @@ class FetchFollower:
         put_newest(self._ledger.reads(replica.topic_id, partition.partition).looking, connection, None, READINGS_MAX)
         if edge == "earliest":
             return
+        reading = connection.partitions.get(partition)
+        if reading is not None and (reading.topic_id, reading.end) == (replica.topic_id, lookup.offset):
+            self._take_over_refusal(connection, replica, lookup.offset)
+            if partition in connection.out_of_range and connection.refused_offsets[partition] == reading.move.offset:
+                # Another broker has refused the offset at which this run began, so the client drops its records.
+                self._drop_pending(reading, reading.move.offset)
+                self.on_fetch(connection, reading.key, lookup.offset, replica)
         # A consumer drops its fetched records in a rebalance, although its next fetch may look continuous.
         for claim, reading in list(self._ledger.claims.claims_that_reset_in_place(connection, partition, lookup.at_ms)):
             assert claim.question is not None

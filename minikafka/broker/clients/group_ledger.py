@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from minikafka.broker.clients.claim_table import ClaimTable
+from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import (
     ClientConnection,
     Consumer,
@@ -21,6 +22,7 @@ from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.ownership import Ownership
 from minikafka.broker.clients.record_sets import Piece, RecordSet, offsets_in_log, readable_records
+from minikafka.broker.clients.seats import Seat
 from minikafka.broker.clients.trail import DeletionReason, SkipReason, Trail
 from minikafka.broker.ledgers import Restoration
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
@@ -78,7 +80,7 @@ class GroupLedger:
 
     def __init__(self) -> None:
         self.claims = ClaimTable()
-        self.ownership = Ownership(self.claims)
+        self.ownership = Ownership(self.claims, self._follow)
         self.groups: dict[str, GroupHistory] = {}
         self.forgotten: dict[str, None] = {}
         self._partitions: dict[tuple[TopicId, int], PartitionReads] = {}
@@ -91,9 +93,8 @@ class GroupLedger:
     def trails_of(self, progress: GroupProgress) -> list[Trail]:
         """Return the possible trails of a group in a partition, up to date."""
         progress.catch_up()
-        for trail in progress.trails if len(progress.trails) > 1 else ():
-            for connection in trail.assumed:
-                self.ownership.review(connection)
+        for seat in list(progress.offers) if len(progress.trails) > 1 else ():
+            self.ownership.review(seat)
         return progress.possible_trails()
 
     def readers_of(self, topic_id: TopicId, partition: TopicPartition) -> Collection[str]:
@@ -115,13 +116,16 @@ class GroupLedger:
             return -1
         # kafkajs and franz-go ask on another connection.
         for other in reversed(self.reads(topic_id, partition.partition).looking):
-            is_foreign = other.owners and connection.owners and other.owners.keys().isdisjoint(connection.owners)
-            is_related = other.client_id == connection.client_id and not is_foreign
+            is_related = other.client_id == connection.client_id and partition not in other.partitions
             if is_related and (lookup := other.lookups.get((partition, edge))) and lookup.offset == offset:
                 return lookup.at_ms
         return -1
 
     # --- leaders ---
+
+    def _follow(self, claim: Claim, seat: Seat, reading: Reading) -> None:
+        if (reading.topic_id, reading.partition.partition) in self._partitions:
+            self.progress(self.group(claim.group), reading.topic_id, reading.partition).take(claim, seat, reading)
 
     def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
         """Keep the offsets of the unconsumed records below `end`, which a leader is about to delete."""

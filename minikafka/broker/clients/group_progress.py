@@ -7,11 +7,13 @@ A connection that may be the group's adds a trail, and a commit removes those th
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
+from math import inf
 
 from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.connections import ClientConnection, Reading
+from minikafka.broker.clients.connections import ClientConnection, Move, Reading
 from minikafka.broker.clients.handovers import Committer, Rewind
-from minikafka.broker.clients.trail import Move, Past, Trail
+from minikafka.broker.clients.seats import Seat
+from minikafka.broker.clients.trail import Past, Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 
 TRAILS_MAX = 32
@@ -32,7 +34,8 @@ class GroupProgress:
         is_committed_in_transaction: True if a transaction has made the last commit.
         before_transactions: the committed offset before each transaction that has not ended.
         asked: the latest claim for which a consumer has asked for its offset.
-        claim: the latest claim with a taker. The trails from before it remain, in case none of its takers is right.
+        claim: the latest claim with a taker.
+        offers: the connections that have got trails, for each seat that can still matter.
         is_sampled: True if some takers of `claim` have no trail.
         is_crowded: True if a trail had to be left out that may be the truth.
         steady: the reading of the only trail, while it explains the commits on `steady_connection` without any work.
@@ -53,6 +56,7 @@ class GroupProgress:
     before_transactions: dict[ProducerId, Offset | None] = field(default_factory=dict)
     asked: Claim | None = None
     claim: Claim | None = None
+    offers: dict[Seat, frozenset[ClientConnection]] = field(default_factory=dict)
     is_sampled: bool = False
     is_crowded: bool = False
     steady: Reading | None = None
@@ -71,7 +75,8 @@ class GroupProgress:
     def copy(self) -> GroupProgress:
         """Return a copy whose trails follow the same connections."""
         trails = [each.copy() for each in self.trails]
-        return replace(self, trails=trails, before_transactions=dict(self.before_transactions), steady=None)
+        before = dict(self.before_transactions)
+        return replace(self, trails=trails, offers=dict(self.offers), before_transactions=before, steady=None)
 
     def catch_up(self, *, ends_steady: bool = False) -> None:
         """Evaluate the responses and the steady commits since the last call. Call it before you read a trail."""
@@ -81,14 +86,19 @@ class GroupProgress:
             self.trails[0].confirm(self.committed or 0)
             self.steady = None if ends_steady else self.steady
 
-    def possible_trails(self) -> list[Trail]:
-        """Return the trails that agree with the present owners of their connections."""
+    def possible_trails(self, now_ms: float = inf) -> list[Trail]:
+        """Return the trails that agree with the occupants of the seats for which no rival can come after a time."""
         if len(self.trails) == 1:
             return self.trails
-        agreeing = [each for each in self.trails if all(self.group in own.owners for own in each.assumed)]
-        if self.claim is not None and self.claim.is_met():
-            return [each for each in agreeing if each.claim is self.claim] or agreeing or self.trails
-        return agreeing or self.trails
+        trails = self.trails
+        for seat, offered in self.offers.items():
+            if now_ms < seat.rivals_until_ms and not seat.is_confirmed:
+                continue
+            # An occupant that does not read this partition leaves the seat vacant here.
+            choices = {each if each in offered else None for each in seat.occupants}
+            choices |= {None} if seat.may_be_vacant else set()
+            trails = [each for each in trails if not each.choices(seat).isdisjoint(choices)] or trails
+        return trails
 
     def check_invariants(self) -> None:
         """Assert that the trails are bounded, that one is left, and that a steady commit needs no choice among them."""
@@ -122,43 +132,68 @@ class GroupProgress:
                 if trail.pending and trail.end == offset:
                     trail.pending, self.doubtful_commit = [], trail.end
 
-    def take(self, claim: Claim, reading: Reading, move: Move) -> None:
-        """Add the trails in which a reading has met a claim."""
-        for trail in self._fork(claim, reading):
-            trail.take(claim, reading, move, self.past)
+    def take(self, claim: Claim, seat: Seat, reading: Reading) -> None:
+        """Let a reading meet a claim in the trails in which its connection fills a seat."""
+        for trail in self._trails_with(claim, seat, reading):
+            trail.take(claim, reading, reading.move, self.past)
         self.check_invariants()
 
     def adopt(self, claim: Claim, predecessors: list[Reading], move: Move) -> None:
         """Add the trails in which the takers of a claim were reading for the group all along."""
-        for reading in claim.takers:
-            for trail in self._fork(claim, reading):
+        for reading, start in claim.takers.items():
+            for trail in self._trails_with(claim, start.seat, reading):
                 trail.adopt(claim, reading, predecessors, move, self.past)
 
-    def _fork(self, claim: Claim, reading: Reading) -> list[Trail]:
+    def _trails_with(self, claim: Claim, seat: Seat, reading: Reading) -> list[Trail]:
+        """Return the trails that assume only this connection for a seat, and add them if it is new."""
         self.catch_up(ends_steady=True)
-        if claim is not self.claim:
-            self.trails = _without_equal(self.possible_trails(), reading.connection.broker)
-            self.claim, self.is_sampled = claim, False
         connection = reading.connection
-        before = [each for each in self.trails if each.claim is not claim]
-        if not before:  # a commit has settled the claim
-            return []
-        if len(claim.takers) > _TAKERS_MAX and any(
-            each.claim is claim and each.lowest == reading.start for each in self.trails
-        ):
+        if seat not in self.offers:
+            self._drop_settled(connection.broker, connection.last_fetch_ms)
+        if claim is not self.claim:
+            self.claim, self.is_sampled = claim, False
+        offered = self.offers.get(seat, frozenset())
+        self.offers[seat] = offered | {connection}
+        wanted = connection if connection in offered else None
+        found = [each for each in self.trails if wanted in each.choices(seat)]
+        if wanted is None and seat.is_optional:
+            found = [each for each in found if not (each.is_running and _runs_at(each, seat.broker))]
+        starts = (each.lowest for each in self.trails if each.claim is claim)
+        if wanted is None and len(offered) >= _TAKERS_MAX and reading.start in starts:
             self.is_sampled = True
             return []
-        if len(self.trails) + len(before) > TRAILS_MAX:
+        # A trail that is also true with another connection, or with none, stays as a copy.
+        may_be_foreign = wanted is None and not connection.is_proven
+        shared = [each for each in found if may_be_foreign or len(each.choices(seat)) > 1]
+
+        if len(self.trails) + len(shared) > TRAILS_MAX or (wanted is None and not found and not seat.is_optional):
             self.is_crowded = True
             return []
-        # A connection that was the group's before this claim has no rival for it.
-        is_sure = connection.is_proven or (connection.consumer is not None and connection.owned_since_ms < claim.at_ms)
-        forks = before if is_sure else [each.copy() for each in before]
-        self.trails = forks if is_sure else [*self.trails, *forks]
-        for trail in forks:
-            assumed = dict.fromkeys((*trail.assumed, connection))
-            trail.assumed = tuple(each for each in assumed if not each.is_proven)[-TRAILS_MAX:]
-        return forks
+        for trail in shared:
+            self.trails.append(other := trail.copy())
+            other.assumed[seat] = trail.choices(seat) - {connection}
+        for trail in found:
+            trail.assumed[seat] = frozenset([connection])
+        return found
+
+    def _drop_settled(self, leader: int, now_ms: int) -> None:
+        """Drop the trails that are not possible, join those that faults have multiplied, and forget closed seats."""
+
+        def content(trail: Trail) -> object:
+            return trail.reading if trail.is_running and _runs_at(trail, leader) else None, trail.content()
+
+        trails, self.trails = self.possible_trails(now_ms if len(self.trails) <= _TAKERS_MAX else inf), []
+        for trail in trails:
+            twin = next((each for each in self.trails if content(each) == content(trail)), None)
+            if twin is None:
+                self.trails.append(trail)
+            else:
+                twin.assumed = {key: twin.choices(key) | trail.choices(key) for key in self.offers}
+        for seat, offered in list(self.offers.items()):
+            if len({each.choices(seat) for each in self.trails}) == 1 and not any(each.is_open for each in offered):
+                del self.offers[seat]
+                for trail in self.trails:
+                    trail.assumed.pop(seat, None)
 
     def jump(self, reading: Reading, move: Move) -> None:
         """Follow a reading to the offset of its new run."""
@@ -176,16 +211,15 @@ class GroupProgress:
 
     # --- commits ---
 
-    def settle(self, explaining: list[Trail]) -> tuple[list[ClientConnection], list[ClientConnection]]:
-        """Keep only these trails. Return the connections that must be the group's, and those that cannot be."""
-        dropped = [each for each in self.trails if each not in explaining]
+    def settle(self, explaining: list[Trail]) -> dict[Seat, list[ClientConnection]]:
+        """Keep only these trails. Return the seat on which all of them have their position, with its connections."""
         self.trails = explaining
-        if self.is_sampled or self.is_crowded:
-            return [], []
-        # A commit says nothing about the connections that the consumer had before.
-        own = [each for each in explaining[0].assumed if all(_has_position_on(trail, each) for trail in explaining)]
-        foreign = {each: None for trail in dropped for each in trail.assumed if _has_position_on(trail, each)}
-        return own, [each for each in foreign if not any(each in trail.assumed for trail in explaining)]
+        connections = [None if each.reading is None else each.reading.connection for each in explaining]
+        return {
+            seat: [each for each in seat.candidates if each in connections]
+            for seat in (() if self.is_sampled or self.is_crowded else self.offers)
+            if all(own and own in each.choices(seat) for each, own in zip(explaining, connections, strict=True))
+        }
 
     def commit(
         self, offset: Offset, producer_id: ProducerId | None, connection: ClientConnection | None, *, is_retry: bool
@@ -231,22 +265,5 @@ class GroupProgress:
                 trail.end_transaction(producer_id, is_committed=is_committed)
 
 
-def _has_position_on(trail: Trail, connection: ClientConnection) -> bool:
-    return trail.reading is not None and trail.reading.connection is connection
-
-
-def _without_equal(trails: list[Trail], leader: int) -> list[Trail]:
-    """Join the trails that have lost their connection and give the same answers, so that faults do not multiply them."""
-
-    def content(trail: Trail) -> object:
-        is_running = trail.is_running and trail.reading is not None and trail.reading.connection.broker == leader
-        return trail.reading if is_running else None, trail.content()
-
-    kept: list[Trail] = []
-    for trail in trails:
-        twin = next((each for each in kept if content(each) == content(trail)), None)
-        if twin is None:
-            kept.append(trail)
-        else:
-            twin.assumed = tuple(each for each in twin.assumed if each in trail.assumed)
-    return kept
+def _runs_at(trail: Trail, broker: int) -> bool:
+    return trail.reading is not None and trail.reading.connection.broker == broker

@@ -26,6 +26,7 @@ from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.core.wire.versions import ApiKey
 lazy from minikafka.broker.clients.commit_follower import Commit, CommitFollower
+lazy from minikafka.broker.clients.seats import drop_unlikely_seats
 
 if TYPE_CHECKING:
     from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
@@ -138,8 +139,8 @@ class ClientHistory:
     def _forget(self, connection: ClientConnection) -> None:
         del self.connections[connection.id]
         connection.last_exchanges.clear()  # a group may keep the rest
-        if connection.fetch_times:
-            self.ledger.ownership.forget_connection(connection)
+        if connection.seats:
+            drop_unlikely_seats(connection)  # they would keep a chain of finished consumers in memory
 
     def connection(self, record_id: int, client_id: str | None) -> ClientConnection | None:
         """Return the connection of a request; None for one from this process or from another broker."""
@@ -373,8 +374,7 @@ class ClientHistory:
             # Without a member id, only this shows that a consumer has come back after a fault.
             former = each.connection
             has_lost_coordinator = former.broker != connection.broker or not (former.is_open or former.has_left)
-            latest = max(each.readers, key=lambda reader: reader.last_fetch_ms, default=None)
-            has_closed = latest is None or (latest.has_left and not each.is_connected)
+            has_closed = not each.readers or (each.may_have_left and not each.is_connected)
             is_alike = not has_closed and not each.member_id and each.client_id == connection.client_id
             if has_lost_coordinator and is_alike and not each.is_gone:
                 each.connection, connection.consumers[group.name] = connection, each

@@ -12,9 +12,10 @@ from math import inf
 from typing import Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Reading
+from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading
 from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
+from minikafka.broker.clients.seats import Seat
 from minikafka.broker.clients.stints import Stints
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 
@@ -37,21 +38,6 @@ class Skip(NamedTuple):
     reason: SkipReason
     epoch: LeaderEpoch
     is_first_start: bool = False
-
-
-class Move(NamedTuple):
-    """What is known about a new position or a commit.
-
-    Args:
-        found_end_ms: when the client last got this offset as the end of the log; negative if it did not.
-        was_refused: the client's former position was out of range.
-    """
-
-    offset: Offset
-    epoch: LeaderEpoch
-    log_start: Offset = 0
-    found_end_ms: int = -1
-    was_refused: bool = False
 
 
 class Past(NamedTuple):
@@ -78,7 +64,7 @@ class Trail:
 
     Attributes:
         start_reason: the reason if it begins at the end without ever having committed; None for its first start.
-        assumed: the connections that this trail takes for the group's, and that are not proven.
+        assumed: for each seat, the connections with which this trail is true; None stands for a vacant seat.
         claim: the last claim that one of its connections has met.
         cursors: for each of its readings, the offset up to which the current run has been evaluated.
         reading: the one that has the position; None without a position.
@@ -100,7 +86,7 @@ class Trail:
     """
 
     start_reason: SkipReason | None
-    assumed: tuple[ClientConnection, ...] = ()
+    assumed: dict[Seat, frozenset[ClientConnection | None]] = field(default_factory=dict)
     claim: Claim | None = None
     consumer: Consumer | None = None
     cursors: dict[Reading, Offset] = field(default_factory=dict)
@@ -132,6 +118,7 @@ class Trail:
         """Return a copy that follows the same connections."""
         return replace(
             self,
+            assumed=dict(self.assumed),
             cursors=dict(self.cursors),
             pending=list(self.pending),
             sent=RecordSet(self.sent),
@@ -141,6 +128,10 @@ class Trail:
             skips=self.skips.copy(),
             stints=self.stints.duplicate(),
         )
+
+    def choices(self, seat: Seat) -> frozenset[ClientConnection | None]:
+        """Return the occupants of a seat with which this trail is true."""
+        return self.assumed.get(seat) or frozenset([None])
 
     def content(self) -> object:
         """Return a value that is equal for trails which give the same answers."""
@@ -165,7 +156,8 @@ class Trail:
 
     def skipped_until(self, resume_offset: Offset | None, log_start: Offset) -> Offset:
         """Return where its consumer has last begun; 0 if the next one starts at a commit, which undoes a later seek."""
-        resumes = not self.is_running and resume_offset is not None and log_start <= resume_offset
+        has_sought = bool(self.skips) and self.skips[-1][1:3] == (self.start, "seek")
+        resumes = not self.is_running and resume_offset is not None and (log_start <= resume_offset or has_sought)
         return self.start if self.has_position and not resumes else 0
 
     def catch_up(self) -> None:
@@ -228,12 +220,12 @@ class Trail:
             )
             self._explain_jump(self.end if keeps_records else past.committed or 0, move, past)
         else:
-            keeps_records = is_same and offset != question.offset and move.found_end_ms < 0 and self.start <= offset
+            is_reset = move.found_end_ms >= 0 or reading.run_origin == "earliest"
+            keeps_records = is_same and offset != question.offset and not is_reset and self.start <= offset
             if question.offset is not None or keeps_records:
                 origin = self.end if question.offset is None else question.offset
-                if origin > offset and move.was_refused and self.pending:  # the reset has dropped these records
-                    origin = self.pending[0][0]
-                self._explain_jump(origin, move, past)
+                has_dropped_records = origin > offset and move.was_refused and self.pending
+                self._explain_jump(self.pending[0][0] if has_dropped_records else origin, move, past)
             else:
                 self.explain_start(move, past)
             # A commit since the question shows that the consumer has gone on from there, with what it was sent.
@@ -250,6 +242,8 @@ class Trail:
         self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
         self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
         self._go_to(reading, offset)
+        if offset < reading.start:  # it was under way before it turned out to be the group's
+            self.credit(reading)
 
     def _hand_over(self, successor: Tenure | None, offset: Offset, rewind: Rewind | None) -> None:
         self.sought = range(0)
@@ -275,7 +269,7 @@ class Trail:
 
     def jump(self, reading: Reading, move: Move, past: Past) -> None:
         """Follow one of its readings to another offset."""
-        self._explain_jump(self.end, move, past)
+        self._explain_jump(min(self.end, move.wanted) if move.was_refused else self.end, move, past)
         self._note_seek(move.offset, past)
         if reading is self.reading and self.stints and (consumer := self.stints[-1].consumer) is not None:
             self._follow_stint(consumer, reading, move.offset, past)
@@ -286,9 +280,15 @@ class Trail:
         if not self.sent and past.former_positions is not None:
             self._add_skip(0, move._replace(offset=reading.first_offset), "recreated")
         elif past.committed is not None and not predecessors:
-            self._explain_jump(max(past.committed, self.highest), move._replace(offset=reading.first_offset), past)
+            self._explain_jump(
+                max(past.committed, self.highest if self.has_position else 0),
+                move._replace(offset=reading.first_offset),
+                past,
+            )
         elif not (self.sent or self.skips or predecessors):
-            self._add_skip(0, move._replace(offset=reading.first_offset), "seek")
+            self._add_skip(
+                0, move._replace(offset=reading.first_offset), "recreated" if reading.is_recreated else "seek"
+            )
         if claim.consumer is not self.consumer:
             self.pending, self.highest = [], move.offset
         self.lowest = 0
@@ -356,7 +356,10 @@ class Trail:
             move.was_refused and past.committed in (former or ()) and self.highest < (past.committed or 0)
         )
         is_first = (
-            former is not None and not self.sent and (move.offset in former or is_out_of_range or is_carried_over)
+            former is not None
+            and not self.sent
+            and (move.offset in former or is_out_of_range or is_carried_over)
+            and not 0 < origin < move.log_start
         )
         if is_first or (is_former_commit and move.offset < (past.committed or 0)):
             self._add_skip(origin, move, "recreated")
@@ -376,6 +379,9 @@ class Trail:
 
     def explain_commit(self, move: Move, past: Past, log_end: Offset | None) -> None:
         """Explain a consumer's commit of an offset at which it has never been."""
+        if past.committed in (None, move.offset) and move.offset in (past.former_positions or ()):
+            self._add_skip(0, move, "recreated")
+            return
         origin = max(past.committed or 0, self.highest if self.has_position else 0)
         self._explain_jump(origin, move, past)
         is_recreated = bool(self.skips) and self.skips[-1][1:3] == (move.offset, "recreated")
