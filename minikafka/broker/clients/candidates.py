@@ -32,18 +32,19 @@ def offer(claims: ClaimTable, reading: Reading) -> list[Seat]:
         if claim.is_held or (is_older and claim.consumer.member_id):
             continue
         # A consumer that was already silent for long when a later one asked is probably paused.
-        is_silent = claim.question and claim.at_ms + HOLD_MS <= newest_ms and not (claim.takers or claim.holders())
+        is_silent = claim.question and claim.at_ms + HOLD_MS <= newest_ms <= connection.first_lookup_ms
+        is_unlikely = is_older or (is_silent and not (claim.takers or claim.holders()))
         for seat in _seats_for(claim, reading):
-            is_in_time = (
-                connection.opened_ms < seat.rivals_until_ms and reading.began_ms < seat.opened_ms + RECONNECT_MS
-            )
-            is_free = seat.may_be_vacant or is_in_time
-            if (is_free or (seat.is_weak and claim.has_presumed_takers())) and _has_isolation_level(seat, connection):
-                own = connection.partitions.values()
-                fits_all = not (is_older or is_silent) and all(fits(claims, seat, each) for each in own)
-                if fits_all or (is_free and not seat.is_optional):
-                    seat.add(connection, fits=fits_all)
-                    offered.append(seat)
+            is_late = seat.rivals_until_ms <= connection.opened_ms or seat.opened_ms + RECONNECT_MS <= reading.began_ms
+            is_free = seat.may_be_vacant or not is_late
+            if not (is_free or (seat.is_weak and claim.has_presumed_takers())):
+                continue
+            others = [each for each in _other_filled_seats(seat) if not _has_isolation_level(each, connection)]
+            own = connection.partitions.values()
+            fits_all = not (is_unlikely or others) and all(fits(claims, seat, each) for each in own)
+            if fits_all or (is_free and not seat.is_optional and not any(each.is_confirmed for each in others)):
+                seat.add(connection, fits=fits_all)
+                offered.append(seat)
     return offered
 
 
@@ -112,9 +113,7 @@ def _other_filled_seats(seat: Seat) -> Iterator[Seat]:
 
 
 def _has_isolation_level(seat: Seat, connection: ClientConnection) -> bool:
-    """Return False if the consumer's other connections have another isolation level."""
-    levels = {each.is_read_committed for other in _other_filled_seats(seat) for each in other.occupants}
-    return not levels or connection.is_read_committed in levels
+    return any(each.is_read_committed == connection.is_read_committed for each in seat.occupants)
 
 
 def _reset_edge_of(seat: Seat) -> LogEdge | None:

@@ -307,6 +307,7 @@ class ClientConnection:
     is_proven: bool = False
     seats: dict[Seat, None] = field(default_factory=dict)
 
+    first_lookup_ms: float = inf
     first_fetch_ms: float = inf
     last_fetch_ms: int = NO_POSITION
     is_read_committed: bool = False

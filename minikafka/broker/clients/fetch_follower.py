@@ -139,6 +139,7 @@ class FetchFollower:
     def on_lookup(self, connection: ClientConnection, replica: Replica, edge: LogEdge, lookup: Lookup) -> None:
         """Note that ListOffsets has returned the start or the end of a log."""
         partition, log = replica.topic_partition, replica.log
+        connection.first_lookup_ms = min(connection.first_lookup_ms, lookup.at_ms)
         put_newest(connection.lookups, (partition, edge), lookup)
         put_newest(self._ledger.reads(replica.topic_id, partition.partition).looking, connection, None, READINGS_MAX)
         if edge == "earliest":

@@ -44,9 +44,9 @@ class Ownership:
             for seat in changed:
                 seat.add(connection, fits=False)
             self._solve(changed + candidates.offer(self._claims, reading), [connection])
+        for seat in self._seats_of(connection) if len(connection.partitions) > 1 else ():
+            self._join_seats(seat)
         for seat in self._seats_of(connection):
-            if len(connection.partitions) > 1:
-                self._give_up_spare_seats(seat)
             self._begin(seat, reading)
 
     def on_moved(self, reading: Reading) -> list[str]:
@@ -75,16 +75,18 @@ class Ownership:
             self._exclude(seat, connection)
         return [each for each in connection.seats if connection in each.occupants and not each.consumer.is_gone]
 
-    def _give_up_spare_seats(self, seat: Seat) -> None:
+    def _join_seats(self, seat: Seat) -> None:
         """A consumer that fetches several partitions on one connection has no second one to the same broker."""
-        seats = [each for each in seat.consumer.seats if each.broker == seat.broker and not each.is_optional]
+        seats = (each for each in seat.consumer.seats if each.broker == seat.broker and not each.is_optional)
         running = sorted((each for each in seats if each.is_open), key=lambda each: not each.is_confirmed)
         for spare in (each for each in running[1:] if not each.is_confirmed):
+            kept, moved = running[0], dict(spare.candidates)
             seat.consumer.seats.pop(spare, None)
-            connections = list(spare.candidates)
-            self._remove(spare, connections)
-            for first in [reading for each in connections for reading in list(each.partitions.values())[:1]]:
-                self._solve(candidates.offer(self._claims, first), [first.connection])
+            for connection, fits in moved.items():
+                spare.remove(connection)
+                if not (kept.is_confirmed or connection in kept.candidates):
+                    kept.add(connection, fits=fits)
+            self._solve([kept, spare], list(moved))
 
     def _begin(self, seat: Seat, reading: Reading) -> None:
         """Let the group of a seat follow a reading, unless it does so already."""
@@ -171,12 +173,8 @@ class Ownership:
 
     def _exclude(self, seat: Seat, connection: ClientConnection) -> None:
         if connection in seat.candidates and not connection.is_proven:
-            self._remove(seat, [connection])
-
-    def _remove(self, seat: Seat, connections: list[ClientConnection]) -> None:
-        for connection in connections:
             seat.remove(connection)
-        self._solve([seat], connections)
+            self._solve([seat], [connection])
 
     def _solve(self, changed: list[Seat], connections: list[ClientConnection], adopted: Seat | None = None) -> None:
         if changed:

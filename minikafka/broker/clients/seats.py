@@ -54,9 +54,9 @@ class Seat:
 
     def serves(self, partition: TopicPartition) -> bool:
         """Return False if the consumer may open another connection for this partition, as kafka-go does."""
-        return not self.occupants or any(
+        return any(
             partition in each.partitions or len(each.partitions) > 1 or len({key[0] for key in each.lookups}) > 1
-            for each in self.occupants
+            for each in self.occupants or self.candidates
         )
 
     def add(self, connection: ClientConnection, *, fits: bool) -> None:

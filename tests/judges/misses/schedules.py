@@ -412,12 +412,22 @@ class Schedule:
             for group in self.groups
         ]
 
+    def _has_unreplicated_commit(self):
+        """A consumer that waits for its commit reports no new position, so it only seems to be at rest."""
+        try:
+            state = self.cluster.describe("__consumer_offsets", 0)
+        except KafkaError:  # no client has used a group yet
+            return False
+        log = state.replica_states.get(state.leader)
+        return log is not None and log.high_watermark < log.log_end_offset
+
     async def _rest(self):
-        states = [None]
+        states, is_committing = [None], []
 
         def is_unchanged():
             states.append(self.state())
-            return states[-1] is not None and states[-4:] == states[-1:] * 4
+            is_committing.append(self._has_unreplicated_commit())
+            return states[-1] is not None and states[-4:] == states[-1:] * 4 and not all(is_committing[-4:])
 
         await self._until(is_unchanged)
         if self.plan.is_compacted:
