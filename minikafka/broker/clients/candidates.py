@@ -94,7 +94,7 @@ def fits(claims: ClaimTable, seat: Seat, reading: Reading) -> bool:
     lost_ms = max(each.closed_ms for each in (consumer.connection, *consumer.latest_readers))
     if claim is None or lost_ms + RECONNECT_MS < reading.began_ms:
         return False
-    is_reset = reading.run_origin is not None and _reset_edge_of(seat) in (None, reading.run_origin)
+    is_reset = bool(reading.edges) and _reset_edge_of(seat) in (None, *reading.edges)
     is_asked = claim.question is not None and not claim.is_served_without(seat, reading)
     former = (*consumer.readings_of(claim.partition), *(() if is_asked else claim.former))
     for each in (each for each in former if seat not in each.connection.seats):

@@ -223,6 +223,12 @@ class Reading:
         """The time of the last fetch; `NO_POSITION` if the broker has refused it."""
         return self.connection.fetch_times.get(self.key, NO_POSITION)
 
+    @property
+    def edges(self) -> list[LogEdge]:
+        """The edges of the log that its client has looked up, and at which its last move has ended."""
+        is_both = self.run_origin == "earliest" and self.move.found_end_ms >= 0
+        return ["earliest", "latest"] if is_both else [self.run_origin] if self.run_origin else []
+
     def sent(self) -> RecordSet:
         """Return the records of all runs."""
         return RecordSet((*self.earlier, (self.start, self.end, self.epoch)))

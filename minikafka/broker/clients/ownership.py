@@ -103,8 +103,8 @@ class Ownership:
     def _take(self, claim: Claim, seat: Seat, reading: Reading) -> None:
         self._add_taker(claim, seat, reading)
         has_no_offset = claim.question is not None and claim.question.offset is None
-        if reading.run_origin is not None and (has_no_offset or reading.move.was_refused):
-            seat.reset_edges[reading.connection] = reading.run_origin
+        if len(reading.edges) == 1 and (has_no_offset or reading.move.was_refused):
+            seat.reset_edges[reading.connection] = reading.edges[0]
         self._follow(claim, seat, reading)
         self._claims.changed.notify_watchers()
 
