@@ -95,7 +95,7 @@ def record_refusals(
     """Record the partitions in which a fetch proves no position."""
     image = context.broker.image
     for topic in response.topics:
-        name = topic.name or (topic.topic_id and image.topic_names.get(topic.topic_id))
+        name = topic.name or (topic.topic_id and image.topic_names.get(topic.topic_id)) or ""
         for partition in (each for each in topic.partitions if each.error_code in _REFUSED_POSITION):
             # A fetch is recorded under the topic's name or its id.
             for key in ((name, partition.index), (topic.topic_id, partition.index)):

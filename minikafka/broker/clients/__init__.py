@@ -3,6 +3,7 @@
 The brokers of a cluster share one `ClientHistory`, and give it each fact once. It answers two questions:
 
 - Whose connection is this? A Fetch names no group, so `ownership.py` decides that, and nothing else does.
+  It collects the connections that may fill each consumer's seat, and matches them again after each new fact.
 - What has a group confirmed? A record is consumed if it was sent to the group, and a commit has then passed it.
   While the first question is open, `group_progress.py` follows each possible answer in a trail of its own.
 
@@ -16,7 +17,7 @@ Where to find the code
     fetch_follower.py         what it does with a fetch
     commit_follower.py        what it does with a commit
     connections.py            what one connection has done, and the consumers behind connections
-    whose connection?         claims.py, claim_table.py, ownership.py
+    whose connection?         ownership.py, claims.py, claim_table.py, candidates.py, seats.py, matching.py
     what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, stints.py, record_sets.py
     why was it sent again?    handovers.py, departures.py
     what became of a write?   writes.py, write.py, refusals.py

@@ -11,8 +11,7 @@ from itertools import islice
 
 from minikafka.broker.clients.claim_table import HOLD_MS, ClaimTable
 from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.connections import ClientConnection, LogEdge, Reading
-from minikafka.broker.clients.seats import Seat
+from minikafka.broker.clients.connections import ClientConnection, LogEdge, Reading, Seat
 
 CONNECT_MS = 1_000
 """A consumer connects to the leader within this time after it has got its offset, and closes all its connections within this time."""
@@ -119,9 +118,9 @@ def _has_isolation_level(seat: Seat, connection: ClientConnection) -> bool:
 def _reset_edge_of(seat: Seat) -> LogEdge | None:
     """Return the consumer's `auto.offset.reset`, if its other connections have shown it."""
     for other in _other_filled_seats(seat):
-        edges = {other.reset_edges.get(each) for each in other.occupants}
-        if len(edges) == 1 and (edge := edges.pop()):
-            return edge
+        first, *rest = (other.reset_edges.get(each) for each in other.occupants)
+        if first is not None and all(each == first for each in rest):
+            return first
     return None
 
 

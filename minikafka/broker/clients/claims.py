@@ -5,8 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from minikafka.broker.clients.connections import Consumer, LogEdge, Reading
-from minikafka.broker.clients.seats import Seat
+from minikafka.broker.clients.connections import Consumer, LogEdge, Reading, Seat
 from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 
 

@@ -13,7 +13,6 @@ from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicI
 
 if TYPE_CHECKING:
     from minikafka.broker.clients.handovers import Tenure
-    from minikafka.broker.clients.seats import Seat
     from minikafka.core.base.deferred import Deferred
     from minikafka.core.records.batch import Batch
 
@@ -22,6 +21,7 @@ NO_POSITION = -1
 NAMES_MAX = 10_000
 """A connection can outlive its topics, so each of its tables forgets the oldest entry at this size."""
 _RUNS_MAX = 100
+_READERS_MAX = 1_000
 
 MemberKey: TypeAlias = tuple[str, str]
 """A group id and a member id."""
@@ -181,6 +181,69 @@ class Consumer:
 
 
 @dataclass(slots=True, eq=False)
+class Seat:
+    """One connection of a consumer, which is any of the candidates, or has not come yet.
+
+    Attributes:
+        opened_ms: when the need arose.
+        rivals_until_ms: a connection that opens later is no rival for an occupant that fits.
+        is_optional: the consumer may not need it, because it may have left, or may still have its former connection.
+        candidates: each with True if it has begun where the consumer had to, in all its partitions.
+        reset_edges: where each candidate has gone without a valid offset, which shows its `auto.offset.reset`.
+        is_confirmed: a commit has shown that the consumer's connection is among the candidates.
+        occupants: the candidates that may fill it. Only `seats.py` changes this and `may_be_vacant`.
+    """
+
+    consumer: Consumer
+    broker: int
+    opened_ms: int
+    rivals_until_ms: int = 0
+    is_optional: bool = False
+    candidates: dict[ClientConnection, bool] = field(default_factory=dict)
+    reset_edges: dict[ClientConnection, LogEdge] = field(default_factory=dict)
+    is_confirmed: bool = False
+    occupants: dict[ClientConnection, None] = field(default_factory=dict)
+    may_be_vacant: bool = True
+
+    @property
+    def is_weak(self) -> bool:
+        """True if no occupant fits, so that the consumer has sought, or is yet to come."""
+        return not self.is_confirmed and not any(self.candidates[each] for each in self.occupants)
+
+    @property
+    def is_open(self) -> bool:
+        """True if the connection of an occupant is open."""
+        return any(each.is_open for each in self.occupants)
+
+    def serves(self, partition: TopicPartition) -> bool:
+        """Return False if the consumer may open another connection for this partition, as kafka-go does."""
+        return any(
+            partition in each.partitions or len(each.partitions) > 1 or len({key[0] for key in each.lookups}) > 1
+            for each in self.occupants or self.candidates
+        )
+
+    def add(self, connection: ClientConnection, *, fits: bool) -> None:
+        """Add a candidate, or change whether it fits."""
+        assert connection.client_id == self.consumer.client_id
+        self.candidates[connection] = fits
+        connection.seats[self] = self.consumer.seats[self] = None
+
+    def remove(self, connection: ClientConnection) -> None:
+        """Remove a candidate for good."""
+        del self.candidates[connection], connection.seats[self]
+        self.reset_edges.pop(connection, None)
+        if connection in self.occupants:
+            del self.occupants[connection]
+            self.consumer.readers.pop(connection, None)
+
+    def hand_to(self, consumer: Consumer) -> None:
+        """Make it the seat of another consumer in the same group."""
+        self.consumer, consumer.seats[self] = consumer, None
+        for connection in self.occupants:
+            connection.note_owners()
+
+
+@dataclass(slots=True, eq=False)
 class Reading:
     """The fetches of one partition on one connection. A run is a series of them, each at the end of the last response.
 
@@ -336,6 +399,17 @@ class ClientConnection:
     def consumer(self) -> Consumer | None:
         """The consumer for which it fetches; None if it has no group, or if that is open."""
         return next(iter(self.owners.values())) if len(self.owners) == 1 and not self.may_have_no_group else None
+
+    def note_owners(self) -> None:
+        """Derive the owners from the seats that it may fill."""
+        owners = dict.fromkeys(seat.consumer for seat in self.seats if self in seat.occupants)
+        for seat in self.seats:
+            if seat.consumer not in owners:
+                seat.consumer.readers.pop(self, None)
+            elif self not in seat.consumer.readers:
+                put_newest(seat.consumer.readers, self, None, _READERS_MAX)
+        self.owners = {each.group: each for each in owners}
+        self.may_have_no_group &= bool(owners)
 
     def on_fetch(self, keys: Mapping[Any, object], now_ms: int) -> None:
         """Note a fetch of some partitions."""

@@ -16,13 +16,13 @@ from minikafka.broker.clients.connections import (
     Consumer,
     LogEdge,
     Reading,
+    Seat,
     put_newest,
 )
 from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.ownership import Ownership
 from minikafka.broker.clients.record_sets import Piece, RecordSet, offsets_in_log, readable_records
-from minikafka.broker.clients.seats import Seat
 from minikafka.broker.clients.trail import DeletionReason, SkipReason, Trail
 from minikafka.broker.ledgers import Restoration
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
@@ -91,7 +91,7 @@ class GroupLedger:
     # --- questions ---
 
     def trails_of(self, progress: GroupProgress) -> list[Trail]:
-        """Return the possible trails of a group in a partition, up to date."""
+        """Return the possible trails of a group in a partition, up to date. This can add partitions to groups."""
         progress.catch_up()
         for seat in list(progress.offers) if len(progress.trails) > 1 else ():
             self.ownership.review(seat)
@@ -124,8 +124,11 @@ class GroupLedger:
     # --- leaders ---
 
     def _follow(self, claim: Claim, seat: Seat, reading: Reading) -> None:
-        if (reading.topic_id, reading.partition.partition) in self._partitions:
-            self.progress(self.group(claim.group), reading.topic_id, reading.partition).take(claim, seat, reading)
+        if (reading.topic_id, reading.partition.partition) in self._partitions:  # else its topic is deleted
+            # `group` would change the order of the groups, over which a caller of `trails_of` may iterate.
+            group = self.groups.get(claim.group) or self.group(claim.group)
+            group.saved = None
+            self.progress(group, reading.topic_id, reading.partition).take(claim, seat, reading)
 
     def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
         """Keep the offsets of the unconsumed records below `end`, which a leader is about to delete."""
@@ -267,7 +270,7 @@ class GroupLedger:
         if key not in group.progress:
             group.saved = None
             reason: SkipReason | None = None
-            if first is not None and first.topic_id == topic_id and partition.partition >= first.partition_count:
+            if first is not None and partition.partition >= first.partition_count:
                 reason = "new-partition"
             elif first is not None and (first.topic_id != topic_id or first.is_recreated):
                 reason = "latest"
@@ -281,7 +284,7 @@ class GroupLedger:
         """Return what the groups have consumed and missed."""
         saved = {}
         for name, group in self.groups.items():
-            for progress in () if group.saved else group.progress.values():
+            for progress in () if group.saved else list(group.progress.values()):
                 self.trails_of(progress)
             saved[name] = group.saved or group.copy()
             if group.saved is None and not group.is_in_use:

@@ -10,9 +10,8 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.connections import ClientConnection, Move, Reading
+from minikafka.broker.clients.connections import ClientConnection, Move, Reading, Seat
 from minikafka.broker.clients.handovers import Committer, Rewind
-from minikafka.broker.clients.seats import Seat
 from minikafka.broker.clients.trail import Past, Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 
@@ -87,7 +86,7 @@ class GroupProgress:
             self.steady = None if ends_steady else self.steady
 
     def possible_trails(self, now_ms: float = inf) -> list[Trail]:
-        """Return the trails that agree with the occupants of the seats for which no rival can come after a time."""
+        """Return the trails that agree with the occupants of the seats, except for seats that can still get a rival."""
         if len(self.trails) == 1:
             return self.trails
         trails = self.trails
@@ -165,7 +164,7 @@ class GroupProgress:
         # A trail that is also true with another connection, or with none, stays as a copy.
         may_be_foreign = wanted is None and not connection.is_proven
         shared = [each for each in found if may_be_foreign or len(each.choices(seat)) > 1]
-
+        # Without a trail for each occupant, the others might agree on a wrong answer.
         if len(self.trails) + len(shared) > TRAILS_MAX or (wanted is None and not found and not seat.is_optional):
             self.is_crowded = True
             return []

@@ -39,7 +39,7 @@ def largest_matchings[S, C](candidates: Mapping[S, Sequence[C]]) -> Matchings[S,
         return False
 
     unplaced = [seat for seat in candidates if not place(seat, set())]
-    displaces = {seat: {seat_of[each] for each in own if each in seat_of} for seat, own in candidates.items()}
+    displaces = {seat: [seat_of[each] for each in own if each in seat_of] for seat, own in candidates.items()}
     reach = {seat: _reachable([seat], displaces) for seat in candidates}
     vacant = _reachable(unplaced, displaces)
     with_spare = {seat for seat, own in candidates.items() if any(each not in seat_of for each in own)}
@@ -53,11 +53,11 @@ def largest_matchings[S, C](candidates: Mapping[S, Sequence[C]]) -> Matchings[S,
     return Matchings(pairs, vacant, seated)
 
 
-def _reachable[S](starts: Iterable[S], successors: Mapping[S, set[S]]) -> set[S]:
-    found = set(starts)
-    left = list(found)
+def _reachable[S](starts: Iterable[S], successors: Mapping[S, list[S]]) -> set[S]:
+    left = list(starts)
+    found = set(left)
     while left:
-        new = successors[left.pop()] - found
-        found |= new
+        new = [each for each in successors[left.pop()] if each not in found]
+        found.update(new)
         left += new
     return found

@@ -15,8 +15,8 @@ from minikafka.broker.clients import candidates
 from minikafka.broker.clients.candidates import CONNECT_MS
 from minikafka.broker.clients.claim_table import ClaimTable
 from minikafka.broker.clients.claims import Claim, Start
-from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading
-from minikafka.broker.clients.seats import Seat, solve
+from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading, Seat
+from minikafka.broker.clients.seats import solve
 
 
 class Ownership:
@@ -90,7 +90,7 @@ class Ownership:
 
     def _begin(self, seat: Seat, reading: Reading) -> None:
         """Let the group of a seat follow a reading, unless it does so already."""
-        if seat not in reading.seats and reading.connection in seat.occupants:
+        if seat not in reading.seats and reading.connection in seat.occupants and not seat.consumer.is_gone:
             claim = self._claims.claim_for(seat.consumer, reading)
             if claim is None or claim.is_served_without(seat, reading):
                 claim = self._claim_to_go_on(seat.consumer, reading)
@@ -189,4 +189,6 @@ def _begins_anew(claim: Claim, reading: Reading) -> bool:
     if claim.question is None:
         return False
     move = reading.move
-    return claim.question.offset in (None, move.wanted, reading.previous_end) or move.found_end_ms >= claim.at_ms
+    if move.was_refused:
+        return claim.question.offset in (None, move.wanted, move.offset)
+    return claim.question.offset in (None, move.offset, reading.previous_end) or move.found_end_ms >= claim.at_ms

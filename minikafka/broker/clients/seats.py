@@ -1,83 +1,16 @@
-"""A seat: the need of a consumer for a connection to one broker. Times are steady.
+"""Derives the occupants of seats from their candidates.
 
-A seat stores only facts: which connections may fill it, and whether they fit. `solve` derives the owners from these
-facts again whenever one changes, so the order in which namesakes connect decides nothing.
+The result depends on the candidates, and not on the order in which they have come. The only exception is that an
+occupant which does not fit stays possible when a better one comes.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
-
-from minikafka.broker.clients.connections import ClientConnection, Consumer, LogEdge, put_newest
+from minikafka.broker.clients.connections import ClientConnection, Seat
 from minikafka.broker.clients.matching import largest_matchings
-from minikafka.core.base.ids import TopicPartition
 
-_READERS_MAX = 1_000
 _CROWD = 64
 """With more seats and connections that depend on each other, they are only counted."""
-
-
-@dataclass(slots=True, eq=False)
-class Seat:
-    """One connection of a consumer, which is any of the candidates, or has not come yet.
-
-    Attributes:
-        opened_ms: when the need arose.
-        rivals_until_ms: a connection that opens later is no rival for an occupant that fits.
-        is_optional: the consumer may not need it, because it may have left, or may still have its former connection.
-        candidates: each with True if it has begun where the consumer had to, in all its partitions.
-        reset_edges: where each candidate has gone without a valid offset, which shows its `auto.offset.reset`.
-        is_confirmed: a commit has shown that the consumer's connection is among the candidates.
-        occupants: the candidates that may fill it. Only `solve` changes this and `may_be_vacant`.
-    """
-
-    consumer: Consumer
-    broker: int
-    opened_ms: int
-    rivals_until_ms: int = 0
-    is_optional: bool = False
-    candidates: dict[ClientConnection, bool] = field(default_factory=dict)
-    reset_edges: dict[ClientConnection, LogEdge] = field(default_factory=dict)
-    is_confirmed: bool = False
-    occupants: dict[ClientConnection, None] = field(default_factory=dict)
-    may_be_vacant: bool = True
-
-    @property
-    def is_weak(self) -> bool:
-        """True if no occupant fits, so that the consumer has sought, or is yet to come."""
-        return not self.is_confirmed and not any(self.candidates[each] for each in self.occupants)
-
-    @property
-    def is_open(self) -> bool:
-        """True if the connection of an occupant is open."""
-        return any(each.is_open for each in self.occupants)
-
-    def serves(self, partition: TopicPartition) -> bool:
-        """Return False if the consumer may open another connection for this partition, as kafka-go does."""
-        return any(
-            partition in each.partitions or len(each.partitions) > 1 or len({key[0] for key in each.lookups}) > 1
-            for each in self.occupants or self.candidates
-        )
-
-    def add(self, connection: ClientConnection, *, fits: bool) -> None:
-        """Add a candidate, or change whether it fits."""
-        assert connection.client_id == self.consumer.client_id
-        self.candidates[connection] = fits
-        connection.seats[self] = self.consumer.seats[self] = None
-
-    def remove(self, connection: ClientConnection) -> None:
-        """Remove a candidate for good."""
-        del self.candidates[connection], connection.seats[self]
-        self.reset_edges.pop(connection, None)
-        if connection in self.occupants:
-            del self.occupants[connection]
-            self.consumer.readers.pop(connection, None)
-
-    def hand_to(self, consumer: Consumer) -> None:
-        """Make it the seat of another consumer in the same group."""
-        self.consumer, consumer.seats[self] = consumer, None
-        for connection in self.occupants:
-            _note_owners(connection)
 
 
 def drop_unlikely_seats(connection: ClientConnection) -> None:
@@ -99,7 +32,7 @@ def solve(changed: list[Seat], near: list[ClientConnection]) -> list[tuple[Seat,
     before = {(seat, each) for each in connections for seat in each.seats if each in seat.occupants}
     (_count if is_crowd else _match)(seats, connections)
     for connection in connections:
-        _note_owners(connection)
+        connection.note_owners()
     after = ((seat, each) for each in connections for seat in each.seats if each in seat.occupants)
     return sorted((pair for pair in after if pair not in before), key=lambda pair: pair[1].first_fetch_ms)
 
@@ -150,14 +83,3 @@ def _count(seats: list[Seat], connections: list[ClientConnection]) -> None:
         seat.occupants, seat.may_be_vacant = dict.fromkeys(seat.candidates), False
     for connection in (each for each in connections if each.is_proven):
         connection.may_have_no_group = False
-
-
-def _note_owners(connection: ClientConnection) -> None:
-    owners = dict.fromkeys(seat.consumer for seat in connection.seats if connection in seat.occupants)
-    for seat in connection.seats:
-        if seat.consumer not in owners:
-            seat.consumer.readers.pop(connection, None)
-        elif connection not in seat.consumer.readers:
-            put_newest(seat.consumer.readers, connection, None, _READERS_MAX)
-    connection.owners = {each.group: each for each in owners}
-    connection.may_have_no_group &= bool(owners)

@@ -12,10 +12,9 @@ from math import inf
 from typing import Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading
+from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading, Seat
 from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
-from minikafka.broker.clients.seats import Seat
 from minikafka.broker.clients.stints import Stints
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 

@@ -177,7 +177,7 @@ class MissFinder:
     @cached_property
     def _has_consumed(self) -> bool:
         assert self._group is not None
-        trails = (trail for each in self._group.progress.values() for trail in self._ledger.trails_of(each))
+        trails = (trail for each in list(self._group.progress.values()) for trail in self._ledger.trails_of(each))
         return any(each.confirmed or each.known_from for each in trails)
 
     def _gaps(self, progress: GroupProgress, trail: Trail) -> Iterator[Gap]:

@@ -83,7 +83,7 @@ class RepeatReport:
 
     def _partitions_of(self, group: GroupHistory) -> Iterator[_Partition]:
         image = self._brokers.view.image()
-        for (topic_id, number), progress in group.progress.items():
+        for (topic_id, number), progress in list(group.progress.items()):
             if topic_id in image.topic_names and image.partition(progress.partition) is not None:
                 (log,) = self._brokers.logs.of_partitions(progress.partition.topic, [number])
                 yield _Partition(progress, self._brokers.clients.ledger.trails_of(progress), log)

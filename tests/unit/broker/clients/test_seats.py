@@ -1,0 +1,46 @@
+"""The owners of connections follow from the candidates of the seats, in whichever order those have come."""
+
+from itertools import permutations
+
+import pytest
+
+from minikafka.broker.clients.connections import ClientConnection, Consumer, Seat
+from minikafka.broker.clients.seats import solve
+
+
+def owners_after(arrivals):
+    """Each arrival is a connection's id and the groups that it fits; it is a candidate of those in upper case, too."""
+    seats, connections = {}, []
+    for number, groups in arrivals:
+        connections.append(connection := ClientConnection(number, 1, None, 0))
+        for name in groups:
+            if name.lower() not in seats:
+                seats[name.lower()] = Seat(Consumer(name.lower(), ClientConnection(0, 1, None, 0), 0), 1, 0)
+            seats[name.lower()].add(connection, fits=name.islower())
+        solve(list(connection.seats), [connection])
+    return {each.id: "".join(sorted(each.owners)) + "?" * each.may_have_no_group for each in connections}
+
+
+@pytest.mark.parametrize(
+    ("candidates", "owners"),
+    [
+        pytest.param(["a", "ab"], ["a", "b"], id="groups that start in turn"),
+        pytest.param(["ab", "ab"], ["ab", "ab"], id="groups that start together"),
+        pytest.param(["a", "ab", "b"], ["a?", "ab?", "b?"], id="a reader without a group may be any of them"),
+        pytest.param(["aB", "Ab"], ["a", "b"], id="the offsets tell them apart"),
+        pytest.param(["ab", "B"], ["a", "b"], id="a consumer has sought"),
+    ],
+)
+def test_order_of_the_connections_decides_nothing(candidates, owners):
+    for arrivals in permutations(enumerate(candidates)):
+        assert owners_after(arrivals) == dict(enumerate(owners))
+
+
+def test_long_chain_of_starts_in_turn_leaves_nothing_open():
+    arrivals = [(number, [f"g{each}" for each in range(max(0, number - 20), number + 1)]) for number in range(300)]
+    assert owners_after(arrivals) == {number: f"g{number}" for number in range(300)}
+
+
+def test_crowd_that_starts_together_may_have_any_owner():
+    groups = [f"g{number}" for number in range(100)]
+    assert set(owners_after([(number, groups) for number in range(100)]).values()) == {"".join(sorted(groups))}
