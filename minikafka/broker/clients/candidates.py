@@ -55,16 +55,17 @@ def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
         each
         for each in dict.fromkeys((*inherited, *consumer.seats))
         if each.broker == connection.broker and each.serves(claim.partition)
+        if claim.is_revoked or not (each.is_optional and each.is_unused)
     ]
     running = [each for each in seats if each.is_open]
+    if claim.is_revoked and any(not each.is_optional for each in running):
+        return
     is_start = not (holders or claim.possible_takers() or (claim.question is None and claim.former))
     opened_ms = claim.at_ms if is_start else reading.began_ms
     until_ms = opened_ms + (CONNECT_MS if is_start else RECONNECT_MS)
-    for latest in (running or seats)[-1:]:
-        if not latest.occupants:
-            latest.opened_ms = opened_ms
-        if not latest.occupants or (is_start and latest.is_weak):
-            latest.rivals_until_ms = until_ms
+    for latest in (running if claim.is_revoked else running or seats)[-1:]:
+        if latest.is_unused or (is_start and latest.is_weak):
+            latest.opened_ms, latest.rivals_until_ms = opened_ms, until_ms
         if all(each.is_open or each.has_left for each in latest.occupants):
             if not latest.is_confirmed and connection not in latest.candidates:
                 yield latest
@@ -74,7 +75,7 @@ def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
         return
     for seat in [each for each in consumer.seats if not each.is_open][:-_FORMER_SEATS_MAX]:
         del consumer.seats[seat]
-    is_optional = bool(running) or consumer.may_have_left or _may_be_tool(claim, connection.broker)
+    is_optional = bool(running) or claim.is_revoked or consumer.may_have_left or _may_be_tool(claim, connection.broker)
     yield Seat(consumer, connection.broker, opened_ms, until_ms, is_optional)
 
 
@@ -89,7 +90,7 @@ def _may_be_tool(claim: Claim, broker: int) -> bool:
 def fits(claims: ClaimTable, seat: Seat, reading: Reading) -> bool:
     """Return True if a reading is where the consumer of a seat had to go on, or had to begin."""
     consumer, move = seat.consumer, reading.move
-    claim = claims.claim_of(consumer, reading.partition)
+    claim = claims.last_claim_of(consumer, reading.partition)
     lost_ms = max(each.closed_ms for each in (consumer.connection, *consumer.latest_readers))
     if claim is None or lost_ms + RECONNECT_MS < reading.began_ms:
         return False

@@ -6,6 +6,7 @@ The claims of a consumer are removed when it disconnects, so a finished group co
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from math import inf
 
 from minikafka.broker.clients.claims import Claim, Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading
@@ -32,17 +33,12 @@ class ClaimTable:
     def on_assigned(self, consumer: Consumer, partitions: Iterable[TopicPartition], now_ms: int) -> None:
         """Replace the claims of a member, and those of the partitions' former owners."""
         assigned = {each: self._renewed_claim(consumer, each, now_ms) for each in partitions}
-        claims = assigned.values()
-        for claim in claims:
-            for other in self._of_group(consumer.group, claim.partition):
-                if other is not claim:
-                    self._remove(other)
-        # A member gets nothing while its topic is being re-created, and still sends the fetches that it had prepared.
-        for former in list(self._claims_of.get(consumer, {}).values()) if assigned else ():
-            if former.partition not in assigned:
-                self._remove(former)
-        for claim in claims:
-            if self.claim_of(consumer, claim.partition) is None:
+        formers = [other for each in assigned for other in self._of_group(consumer.group, each)]
+        for former in (*formers, *self._claims_of.get(consumer, {}).values()):
+            former.revoked_ms = min(former.revoked_ms, now_ms)
+        for claim in assigned.values():
+            claim.revoked_ms = inf
+            if self.claim_of(consumer, claim.partition) is not claim:
                 self.add(claim)
         consumer.is_assigned = True
         self.changed.notify_watchers()
@@ -92,11 +88,16 @@ class ClaimTable:
 
     def claim_of(self, consumer: Consumer, partition: TopicPartition) -> Claim | None:
         """Return the current claim of a consumer on a partition."""
+        claim = self.last_claim_of(consumer, partition)
+        return None if claim is None or claim.is_revoked else claim
+
+    def last_claim_of(self, consumer: Consumer, partition: TopicPartition) -> Claim | None:
+        """Return the current claim of a consumer on a partition, or the one that it has lost."""
         return self._claims_of.get(consumer, {}).get(partition)
 
     def add(self, claim: Claim) -> Claim:
         """Add and return a claim, in place of its consumer's former one."""
-        if (former := self.claim_of(claim.consumer, claim.partition)) is not None:
+        if (former := self.last_claim_of(claim.consumer, claim.partition)) is not None:
             self._remove(former)
         self._claims.setdefault(claim.partition, {}).setdefault(claim.group, []).append(claim)
         self._claims_of.setdefault(claim.consumer, {})[claim.partition] = claim
@@ -115,7 +116,7 @@ class ClaimTable:
             del self._claims[claim.partition]
 
     def _of_group(self, group: str, partition: TopicPartition) -> list[Claim]:
-        return list(self._claims.get(partition, {}).get(group, ()))
+        return [each for each in self._claims.get(partition, {}).get(group, ()) if not each.is_revoked]
 
     def _member_claim(self, group: str, partition: TopicPartition) -> Claim | None:
         return next(
@@ -159,6 +160,7 @@ class ClaimTable:
                 and claim.group != consumer.group
                 and claim.consumer.client_id == consumer.client_id
                 and claim.consumer.is_member
+                and not claim.is_revoked
                 and not claim.holders()
                 and not claim.has_connection_to(leaders[claim.partition])
             ):
@@ -173,7 +175,7 @@ class ClaimTable:
             and (own := self.claim_of(consumer, claim.partition)) is not None
             and own.question is None
             and not own.former
-            and not claim.holders()
+            and not (claim.is_revoked or claim.holders())
             for claim in self._recent_starts(now_ms)
         )
 
@@ -185,16 +187,19 @@ class ClaimTable:
     # --- the claims that concern a connection ---
 
     def namesake_claims(self, reading: Reading) -> list[Claim]:
-        """Return the claims on a reading's partition of all consumers with its client id."""
-        client_id = reading.connection.client_id
-        claims = self._claims.get(reading.partition, {}).values()
-        return [each for own in claims for each in own if each.consumer.client_id == client_id]
+        """Return the claims on a reading's partition of all consumers with its client id.
+
+        A member can still begin the fetches that it had prepared before it lost the partition.
+        """
+        client_id, since_ms = reading.connection.client_id, reading.began_ms - HOLD_MS
+        claims = (each for own in self._claims.get(reading.partition, {}).values() for each in own)
+        return [each for each in claims if each.consumer.client_id == client_id and since_ms < each.revoked_ms]
 
     def claim_for(self, owner: Consumer, reading: Reading) -> Claim | None:
         """Return the latest claim that a reading may serve for one of its owners."""
         claims = self._of_group(owner.group, reading.partition)
         successors = [
-            each for each in claims if each.consumer.client_id == owner.client_id and each.may_continue(reading)
+            each for each in claims if each.consumer.client_id == owner.client_id and each.may_continue(reading, owner)
         ]
         return max(successors, key=lambda each: each.at_ms, default=None)
 
@@ -204,11 +209,11 @@ class ClaimTable:
         """Yield the claims, with their readings, of the running consumers that may have looked up a log's end."""
         if partition in connection.partitions:
             reading = connection.partitions[partition]
-            found = [(self.claim_for(owner, reading), reading) for owner in connection.owners.values()]
+            found = [(self.claim_for(each.consumer, reading), reading) for each in connection.seats if connection in each.occupants]
         elif connection.fetch_times:
             return
         else:  # kafkajs and franz-go look offsets up on another connection
-            recent = (each for each in self._recent_starts(now_ms) if each.former and each.partition == partition)
+            recent = (each for each in self._recent_starts(now_ms) if each.former and each.partition == partition and not each.is_revoked)
             found = [
                 (claim, each)
                 for claim in recent

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from math import inf
 from typing import NamedTuple
 
 from minikafka.broker.clients.connections import Consumer, LogEdge, Reading, Seat
@@ -46,6 +47,7 @@ class Claim:
         former: the readings that have served the group before.
         is_held: True while its OffsetFetch waits, so that it cannot begin to fetch.
         is_kept: True if a rebalance has followed its question, so that an eager consumer asks again.
+        revoked_ms: when an assignment has taken the partition from the consumer.
         takers: the readings that have begun for it, or may have.
     """
 
@@ -56,12 +58,18 @@ class Claim:
     question: Question | None = None
     is_held: bool = False
     is_kept: bool = False
+    revoked_ms: float = inf
     takers: dict[Reading, Start] = field(default_factory=dict)
 
     @property
     def group(self) -> str:
         """The group id."""
         return self.consumer.group
+
+    @property
+    def is_revoked(self) -> bool:
+        """True if the consumer no longer has the partition."""
+        return self.revoked_ms < inf
 
     def possible_takers(self) -> list[Reading]:
         """Return the takers that have not turned out to read for others."""
@@ -89,7 +97,8 @@ class Claim:
         continuing = [
             each
             for each in (*self.consumer.readings_of(self.partition), *self.former)
-            if each.last_fetch_ms > self.at_ms and each not in self.takers and self.may_continue(each)
+            if each.last_fetch_ms > self.at_ms and each not in self.takers 
+            if any(self.may_continue(each, owner) for owner in each.connection.owners_in(self.group))
         ]
         return [*self.possible_takers(), *continuing] if self.is_met() else continuing
 
@@ -107,11 +116,10 @@ class Claim:
             return False
         return reading not in self.takers or self.at_ms < self.question.answered_ms or self.takers[reading].is_early
 
-    def may_continue(self, reading: Reading) -> bool:
-        """Return True if a reading is this consumer's. After a reconnection, it may look like another consumer."""
-        owner = reading.connection.owners.get(self.group)
-        if owner is None or owner is self.consumer:
-            return owner is not None
+    def may_continue(self, reading: Reading, owner: Consumer) -> bool:
+        """Return True if the owner of a reading is this consumer. After a reconnection, it may look like another one."""
+        if owner is self.consumer:
+            return True
         others = (each for seat in reading.seats if seat.consumer is owner for each in seat.occupants)
         return not owner.connection.is_open and not any(
             each.has_left for each in others if each is not reading.connection

@@ -187,7 +187,7 @@ class Seat:
     Attributes:
         opened_ms: when the need arose.
         rivals_until_ms: a connection that opens later is no rival for an occupant that fits.
-        is_optional: the consumer may not need it, because it may have left, or may still have its former connection.
+        is_optional: the consumer may not need it. It may have left, have its former connection, or have lost the partition.
         candidates: each with True if it has begun where the consumer had to, in all its partitions.
         reset_edges: where each candidate has gone without a valid offset, which shows its `auto.offset.reset`.
         is_confirmed: a commit has shown that the consumer's connection is among the candidates.
@@ -214,6 +214,11 @@ class Seat:
     def is_open(self) -> bool:
         """True if the connection of an occupant is open."""
         return any(each.is_open for each in self.occupants)
+
+    @property
+    def is_unused(self) -> bool:
+        """True if the group follows no reading of an occupant."""
+        return not any(self in each.seats for own in self.occupants for each in own.partitions.values())
 
     def serves(self, partition: TopicPartition) -> bool:
         """Return False if the consumer may open another connection for this partition, as kafka-go does."""
@@ -399,6 +404,10 @@ class ClientConnection:
     def consumer(self) -> Consumer | None:
         """The consumer for which it fetches; None if it has no group, or if that is open."""
         return next(iter(self.owners.values())) if len(self.owners) == 1 and not self.may_have_no_group else None
+
+    def owners_in(self, group: str) -> list[Consumer]:
+        """Return the consumers of a group for which it may fetch."""
+        return [each.consumer for each in self.seats if self in each.occupants and each.consumer.group == group]
 
     def note_owners(self) -> None:
         """Derive the owners from the seats that it may fill."""

@@ -90,22 +90,30 @@ class Ownership:
 
     def _begin(self, seat: Seat, reading: Reading) -> None:
         """Let the group of a seat follow a reading, unless it does so already."""
-        if seat not in reading.seats and reading.connection in seat.occupants and not seat.consumer.is_gone:
-            claim = self._claims.claim_for(seat.consumer, reading)
-            if claim is None or claim.is_served_without(seat, reading):
-                claim = self._claim_to_go_on(seat.consumer, reading)
-            self._take(claim, seat, reading)
+        consumer = seat.consumer
+        if seat in reading.seats or reading.connection not in seat.occupants or consumer.is_gone:
+            return
+        claim = self._claims.claim_for(consumer, reading)
+        if claim is None and consumer.is_member and consumer.is_assigned:
+            return  # a member drops the records of a partition that it does not have
+        if claim is None or claim.is_served_without(seat, reading):
+            claim = self._claim_to_go_on(consumer, reading)
+        self._take(claim, seat, reading)
 
     def _claim_to_go_on(self, consumer: Consumer, reading: Reading) -> Claim:
         former = self._claims.latest_readings(consumer.group, reading.partition)
         return self._claims.add(Claim(consumer, reading.partition, reading.connection.last_fetch_ms, former))
 
     def _take(self, claim: Claim, seat: Seat, reading: Reading) -> None:
+        is_needed = seat.is_optional and claim.question is not None and seat.is_unused and claim.consumer.is_member
         self._add_taker(claim, seat, reading)
         has_no_offset = claim.question is not None and claim.question.offset is None
         if len(reading.edges) == 1 and (has_no_offset or reading.move.was_refused):
             seat.reset_edges[reading.connection] = reading.edges[0]
         self._follow(claim, seat, reading)
+        if is_needed:  # the connection had begun with a partition that the member had lost
+            seat.is_optional = False
+            self._solve([seat], [reading.connection])
         self._claims.changed.notify_watchers()
 
     @staticmethod
