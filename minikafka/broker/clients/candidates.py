@@ -58,8 +58,6 @@ def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
         if claim.is_revoked or not (each.is_optional and each.is_unused)
     ]
     running = [each for each in seats if each.is_open]
-    if claim.is_revoked and any(not each.is_optional for each in running):
-        return
     is_start = not (holders or claim.possible_takers() or (claim.question is None and claim.former))
     opened_ms = claim.at_ms if is_start else reading.began_ms
     until_ms = opened_ms + (CONNECT_MS if is_start else RECONNECT_MS)

@@ -209,11 +209,19 @@ class ClaimTable:
         """Yield the claims, with their readings, of the running consumers that may have looked up a log's end."""
         if partition in connection.partitions:
             reading = connection.partitions[partition]
-            found = [(self.claim_for(each.consumer, reading), reading) for each in connection.seats if connection in each.occupants]
+            found = [
+                (self.claim_for(each.consumer, reading), reading)
+                for each in connection.seats
+                if connection in each.occupants
+            ]
         elif connection.fetch_times:
             return
         else:  # kafkajs and franz-go look offsets up on another connection
-            recent = (each for each in self._recent_starts(now_ms) if each.former and each.partition == partition and not each.is_revoked)
+            recent = (
+                each
+                for each in self._recent_starts(now_ms)
+                if each.former and each.partition == partition and not each.is_revoked
+            )
             found = [
                 (claim, each)
                 for claim in recent

@@ -97,7 +97,7 @@ class Claim:
         continuing = [
             each
             for each in (*self.consumer.readings_of(self.partition), *self.former)
-            if each.last_fetch_ms > self.at_ms and each not in self.takers 
+            if each.last_fetch_ms > self.at_ms and each not in self.takers
             if any(self.may_continue(each, owner) for owner in each.connection.owners_in(self.group))
         ]
         return [*self.possible_takers(), *continuing] if self.is_met() else continuing

@@ -185,9 +185,16 @@ class KnownClients:
     def _may_prove(self, fetch: PartitionFetch, name: str) -> bool:
         """Return True if a fetch is the group's, or may be so while no other connection is expected."""
         connection = fetch.connection
-        if name not in connection.owners:
+        claims = [
+            claim
+            for each in connection.owners_in(name)
+            # A member can still fetch a partition that another one has got.
+            if (claim := self.history.ledger.claims.claim_of(each, fetch.partition))
+            or not (each.is_member and each.is_assigned)
+        ]
+        if not claims:
             return False
-        claim = self.history.ledger.claims.claim_of(connection.owners[name], fetch.partition)
+        claim = claims[-1]
         if claim is None or claim.at_ms + HOLD_MS <= self._now_ms:
             return True
         if connection.consumer is None:

@@ -41,7 +41,7 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
     "nothing-need-be-consumed": (MissFinder, "_is_excused", "self._has_consumed", "True"),
     "committed-skip-counts": (PartitionGaps, "gaps", "(below - again) | skipped", "skipped"),
     "first-start-is-not-excused": (MissFinder, "_is_excused", "self._has_consumed", "False"),
-    "own-fetch-does-not-count": (KnownClients, "_may_prove", "if name not in connection.owners:", "if True:"),
+    "own-fetch-does-not-count": (KnownClients, "_may_prove", "if not claims:", "if True:"),
     "skip-is-silent": (Consumption, "__call__", "if self._allow_missed else", "if True else"),
     "start-overrules-a-reset": (Trail, "reset", "move.offset), now_ms", "move.offset), self.reset_ms"),
     "own-reader-adds-its-topic": (GroupWorkReader, "_has_committed", "consumer.first_commit_ms is not None", "True"),

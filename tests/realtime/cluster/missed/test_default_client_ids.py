@@ -62,3 +62,19 @@ def test_group_starts_beside_a_namesake_that_has_just_paused():
             kafka.produce("orders", "new")
             kafka.wait_consumed("billing", timeout=PATIENCE_S)
             assert kafka.missed_records("billing") == []
+
+
+@pytest.mark.long
+def test_fetches_of_lost_partitions_neither_prove_a_position_nor_change_a_reason():
+    """librdkafka begins to fetch some partitions after it has handed them over."""
+    with Cluster(3, topics={"orders": 50}) as kafka, ExitStack() as stack:
+        for partition in range(50):
+            kafka.produce("orders", "old", partition=partition)
+        for _ in range(3):
+            stack.enter_context(service(kafka, "alerts", "latest"))
+        kafka.wait_for_group("alerts", 3, timeout=PATIENCE_S)
+        for partition in range(50):
+            kafka.produce("orders", "new", partition=partition)
+        kafka.wait_consumed("alerts", timeout=PATIENCE_S)
+        missed = [(each.partition, each.end_offset, each.reason) for each in kafka.missed_records("alerts")]
+        assert missed == [(partition, 1, "latest") for partition in range(50)]
