@@ -32,7 +32,7 @@ def offer(claims: ClaimTable, reading: Reading) -> list[Seat]:
             continue
         # A consumer that was already silent for long when a later one asked is probably paused.
         is_silent = claim.question and claim.at_ms + HOLD_MS <= newest_ms <= connection.first_lookup_ms
-        is_unlikely = is_older or (is_silent and not (claim.takers or claim.holders()))
+        is_unlikely = is_older or (is_silent and not (claim.takers or claim.is_served()))
         for seat in _seats_for(claim, reading):
             is_late = seat.rivals_until_ms <= connection.opened_ms or seat.opened_ms + RECONNECT_MS <= reading.began_ms
             is_free = seat.may_be_vacant or not is_late
@@ -49,8 +49,8 @@ def offer(claims: ClaimTable, reading: Reading) -> list[Seat]:
 
 def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
     """Yield the consumer's present seat at a reading's broker, and a new one if it may need another connection."""
-    consumer, connection, holders = claim.consumer, reading.connection, claim.holders()
-    inherited = (seat for each in holders for seat in each.seats if seat.consumer.group == claim.group)
+    consumer, connection, continuing = claim.consumer, reading.connection, claim.continuing()
+    inherited = (seat for each in continuing for seat in each.seats if seat.consumer.group == claim.group)
     seats = [
         each
         for each in dict.fromkeys((*inherited, *consumer.seats))
@@ -58,7 +58,7 @@ def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
         if claim.is_revoked or not (each.is_optional and each.is_unused)
     ]
     running = [each for each in seats if each.is_open]
-    is_start = not (holders or claim.possible_takers() or (claim.question is None and claim.former))
+    is_start = not (continuing or claim.possible_takers() or (claim.question is None and claim.former))
     opened_ms = claim.at_ms if is_start else reading.began_ms
     until_ms = opened_ms + (CONNECT_MS if is_start else RECONNECT_MS)
     for latest in (running if claim.is_revoked else running or seats)[-1:]:
@@ -94,7 +94,8 @@ def fits(claims: ClaimTable, seat: Seat, reading: Reading) -> bool:
         return False
     is_reset = bool(reading.edges) and _reset_edge_of(seat) in (None, *reading.edges)
     is_asked = claim.question is not None and not claim.is_served_without(seat, reading)
-    former = (*consumer.readings_of(claim.partition), *(() if is_asked else claim.former))
+    own = consumer.readings_of(claim.partition) if any(each is not seat for each in consumer.seats) else ()
+    former = (*own, *(() if is_asked else claim.former))
     for each in (each for each in former if seat not in each.connection.seats):
         is_gone = each.topic_id != reading.topic_id or not move.log_start <= each.end <= move.log_end
         if (is_reset and is_gone) or (_continues(reading, each) and (is_reset or not move.was_refused)):

@@ -46,7 +46,7 @@ class ClaimTable:
     def _renewed_claim(self, consumer: Consumer, partition: TopicPartition, now_ms: int) -> Claim:
         """Keep a claim whose consumer is about to fetch, because it asks no more after an incremental rebalance."""
         claim = self.claim_of(consumer, partition)
-        if claim is None or claim.question is None or claim.takers or claim.holders():
+        if claim is None or claim.question is None or claim.takers or claim.is_served():
             return Claim(consumer, partition, now_ms, self.latest_readings(consumer.group, partition))
         claim.is_kept = True
         return claim
@@ -161,7 +161,7 @@ class ClaimTable:
                 and claim.consumer.client_id == consumer.client_id
                 and claim.consumer.is_member
                 and not claim.is_revoked
-                and not claim.holders()
+                and not claim.is_served()
                 and not claim.has_connection_to(leaders[claim.partition])
             ):
                 return claim.at_ms + HOLD_MS
@@ -175,7 +175,7 @@ class ClaimTable:
             and (own := self.claim_of(consumer, claim.partition)) is not None
             and own.question is None
             and not own.former
-            and not (claim.is_revoked or claim.holders())
+            and not (claim.is_revoked or claim.is_served())
             for claim in self._recent_starts(now_ms)
         )
 

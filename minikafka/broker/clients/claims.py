@@ -80,7 +80,10 @@ class Claim:
 
     def is_met(self) -> bool:
         """Return True if one of the takers must be the consumer's."""
-        return any(not each.may_be_vacant for each in self._seats())
+        return any(
+            not start.seat.may_be_vacant and each.connection in start.seat.occupants
+            for each, start in self.takers.items()
+        )
 
     @property
     def is_weak(self) -> bool:
@@ -92,19 +95,27 @@ class Claim:
         seats = self._seats()
         return bool(seats) and not any(each.is_confirmed or each.opened_ms < self.at_ms for each in seats)
 
-    def holders(self) -> list[Reading]:
-        """Return the readings that serve it. A consumer may also go on with a connection, which is no event."""
-        continuing = [
+    def continuing(self) -> list[Reading]:
+        """Return the readings that have gone on since, which is no event, so they are no takers."""
+        return [
             each
             for each in (*self.consumer.readings_of(self.partition), *self.former)
-            if each.last_fetch_ms > self.at_ms and each not in self.takers
+            if each not in self.takers and each.last_fetch_ms > self.at_ms
             if any(self.may_continue(each, owner) for owner in each.connection.owners_in(self.group))
         ]
-        return [*self.possible_takers(), *continuing] if self.is_met() else continuing
+
+    def holders(self) -> list[Reading]:
+        """Return the readings that serve it."""
+        return [*(self.possible_takers() if self.is_met() else ()), *self.continuing()]
+
+    def is_served(self) -> bool:
+        """Return True if it has a holder."""
+        return self.is_met() or bool(self.continuing())
 
     def is_served_without(self, seat: Seat, reading: Reading) -> bool:
         """Return True if a new reading succeeds those that have served it, instead of competing with them."""
-        return any(
+        is_first = not (self.former or reading.is_recreated) and all(each is seat for each in self.consumer.seats)
+        return not is_first and any(
             seat not in each.seats or (each.connection is reading.connection and each in self.takers)
             for each in self.holders() or self.possible_takers()
             if each is not reading

@@ -48,6 +48,7 @@ class Ownership:
             self._join_seats(seat)
         for seat in self._seats_of(connection):
             self._begin(seat, reading)
+        self._claims.changed.notify_watchers()
 
     def on_moved(self, reading: Reading) -> list[str]:
         """Return the groups whose claims a reading meets by fetching at a new offset."""
@@ -67,6 +68,8 @@ class Ownership:
                 continue
             self._take(claim, seat, reading)
             groups.append(claim.group)
+        if groups:
+            self._claims.changed.notify_watchers()
         return groups
 
     def _seats_of(self, connection: ClientConnection) -> list[Seat]:
@@ -114,7 +117,6 @@ class Ownership:
         if is_needed:  # the connection had begun with a partition that the member had lost
             seat.is_optional = False
             self._solve([seat], [reading.connection])
-        self._claims.changed.notify_watchers()
 
     @staticmethod
     def _add_taker(claim: Claim, seat: Seat, reading: Reading) -> None:

@@ -45,7 +45,7 @@ def describe_group_starts(starts: Sequence[Claim]) -> list[str]:
             place = str(claim.partition) if offset is None else f"{claim.partition} at offset {offset}"
             verb = "began to read" if claim.consumer.member_id else "was not joined, but used with assign() to read"
             places[claim.group, verb, origin].append(place)
-        elif not any(each.connection.is_open for each in claim.former) and not claim.holders():
+        elif not any(each.connection.is_open for each in claim.former) and not claim.is_served():
             origin = f"{claim.consumer.client_id} asked for the group's offsets, but has not fetched"
             # Tests and monitors only look at the offsets, and no broker can tell them from a consumer with assign().
             verb = "has not read" if claim.consumer.member_id else "was queried for"
