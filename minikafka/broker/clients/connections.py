@@ -229,7 +229,6 @@ class Seat:
 
     def add(self, connection: ClientConnection, *, fits: bool) -> None:
         """Add a candidate, or change whether it fits."""
-        assert connection.client_id == self.consumer.client_id
         self.candidates[connection] = fits
         connection.seats[self] = self.consumer.seats[self] = None
 

@@ -3,7 +3,7 @@
 Each fact changes the candidates of some seats. `Ownership` then solves those seats again, and lets each group follow
 the readings of its occupants. Members of different groups get their offsets in turn, so one seat is usually vacant.
 
-The code asserts two invariants: a connection has the client id of each of its owners, and the group of a proven
+The code asserts two invariants: a reading has the client id of each consumer that follows it, and the group of a proven
 connection never changes.
 """
 
@@ -121,6 +121,7 @@ class Ownership:
     @staticmethod
     def _add_taker(claim: Claim, seat: Seat, reading: Reading) -> None:
         connection = reading.connection
+        assert connection.client_id == claim.consumer.client_id
         assert not connection.is_proven or list(connection.owners) == [claim.group]
         lookup = None if reading.run_origin is None else connection.lookups.get((reading.partition, reading.run_origin))
         is_early = lookup is not None and claim.question is not None and lookup.at_ms < claim.question.answered_ms
