@@ -203,11 +203,11 @@ class CommitFollower:
         """Follow the readings of a consumer that chooses its own offsets, if any explains its commit."""
         fitting = [each for each in readings if any(start < move.offset <= end for start, end, _ in each.sent())]
         if not (fitting or consumer.member_id) and 0 < move.offset != progress.committed:
-            # It has sought to the end, which a reader at `latest` would have looked up.
+            # The consumer has sought to the end of the log. A reader at `latest` would have looked that offset up.
             fitting = [
                 each
                 for each in readings
-                if each.move.offset == move.offset and not (each.edges or each.connection.owners)
+                if each.move.offset == each.end == move.offset and not (each.edges or each.connection.owners)
             ]
         running = [each for each in fitting if each.connection.is_open]
         if not (running or (fitting and may_be_closed)):

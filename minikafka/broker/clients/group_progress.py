@@ -36,7 +36,7 @@ class GroupProgress:
         claim: the latest claim with a taker.
         offers: the connections that have got trails, for each seat that can still matter.
         is_sampled: True if some takers of `claim` have no trail.
-        is_crowded: True if a trail had to be left out that may be the truth.
+        is_crowded: True if a possible history has no trail, so that all answers are uncertain.
         steady: the reading of the only trail, while it explains the commits on `steady_connection` without any work.
     """
 

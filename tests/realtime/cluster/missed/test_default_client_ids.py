@@ -65,7 +65,7 @@ def test_group_starts_beside_a_namesake_that_has_just_paused():
 
 
 @pytest.mark.long
-def test_fetches_of_lost_partitions_neither_prove_a_position_nor_change_a_reason():
+def test_three_members_that_start_together_at_latest_miss_only_the_old_records():
     """librdkafka begins to fetch some partitions after it has handed them over."""
     with Cluster(3, topics={"orders": 50}) as kafka, ExitStack() as stack:
         for partition in range(50):

@@ -14,7 +14,7 @@ def all_largest(candidates):
     return [each for each in matchings if len(each) == size]
 
 
-def test_pairs_vacant_seats_and_seated_candidates_are_those_of_all_largest_matchings():
+def test_result_equals_that_of_a_brute_force_search():
     draws = Random(0)
     for _ in range(500):
         candidates = {seat: draws.sample(range(5), draws.randint(0, 3)) for seat in "abcde"[: draws.randint(0, 5)]}

@@ -9,7 +9,7 @@ from minikafka.broker.clients.seats import solve
 
 
 def owners_after(arrivals):
-    """Each arrival is a connection's id and the groups that it fits; it is a candidate of those in upper case, too."""
+    """Each arrival is a connection's id and its possible groups. Upper case means that its offset does not fit."""
     seats, connections = {}, []
     for number, groups in arrivals:
         connections.append(connection := ClientConnection(number, 1, None, 0))
@@ -31,16 +31,16 @@ def owners_after(arrivals):
         pytest.param(["ab", "B"], ["a", "b"], id="a consumer has sought"),
     ],
 )
-def test_order_of_the_connections_decides_nothing(candidates, owners):
+def test_connections_get_the_same_groups_in_any_order_of_arrival(candidates, owners):
     for arrivals in permutations(enumerate(candidates)):
         assert owners_after(arrivals) == dict(enumerate(owners))
 
 
-def test_long_chain_of_starts_in_turn_leaves_nothing_open():
+def test_300_groups_that_start_in_turn_each_get_their_own_connection():
     arrivals = [(number, [f"g{each}" for each in range(max(0, number - 20), number + 1)]) for number in range(300)]
     assert owners_after(arrivals) == {number: f"g{number}" for number in range(300)}
 
 
-def test_crowd_that_starts_together_may_have_any_owner():
+def test_connections_of_100_groups_that_start_at_once_stay_ambiguous():
     groups = [f"g{number}" for number in range(100)]
     assert set(owners_after([(number, groups) for number in range(100)]).values()) == {"".join(sorted(groups))}
