@@ -340,10 +340,8 @@ def test_shared_cluster_and_a_producer_that_its_own_test_flushes_are_no_stray_wr
 
 
 @pytest.mark.nightly
-@pytest.mark.filterwarnings("ignore::ResourceWarning")  # kafka-python drops the socket of a refused connection
-def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff(caplog):
+def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff():
     """After an outage of a minute, kafka-python waits 24 to 36 s before it connects again."""
-    caplog.set_level("CRITICAL", "kafka")  # a logged error would keep that socket until the session ends
     with Cluster(brokers=1, topics=["orders"]) as cluster:
         producer = KafkaProducer(bootstrap_servers=cluster.bootstrap_servers, reconnect_backoff_ms=30_000)
         producer.send("orders", b"one coffee").get(120)

@@ -19,12 +19,7 @@ from minikafka.cluster.sync import async_cluster_and_thread_of
 from tests.support.racy_clients import LIBRARIES, RACES, TIMEOUT_S, ConfluentKafka, at_once, polling, succeeds
 from tests.support.user_project import run_pytest, run_python
 
-pytestmark = [
-    pytest.mark.client,
-    pytest.mark.slow,
-    # kafka-python leaks a socket if it is closed while it connects. The brokers' sockets have another class.
-    pytest.mark.filterwarnings("ignore:unclosed <socket.socket:ResourceWarning"),
-]
+pytestmark = [pytest.mark.client, pytest.mark.slow]
 
 ALLOWS_WITHOUT_ACLS = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
