@@ -3,8 +3,8 @@
 Each fact changes the candidates of some seats. `Ownership` then solves those seats again, and lets each group follow
 the readings of its occupants. Members of different groups get their offsets in turn, so one seat is usually vacant.
 
-The code asserts two invariants: a reading has the client id of each consumer that follows it, and the group of a proven
-connection never changes.
+The code asserts two invariants: a connection that is not proven has the client id of each consumer that follows it, and
+the group of a proven connection never changes.
 """
 
 from __future__ import annotations
@@ -121,7 +121,7 @@ class Ownership:
     @staticmethod
     def _add_taker(claim: Claim, seat: Seat, reading: Reading) -> None:
         connection = reading.connection
-        assert connection.client_id == claim.consumer.client_id
+        assert connection.is_proven or connection.client_id == claim.consumer.client_id
         assert not connection.is_proven or list(connection.owners) == [claim.group]
         lookup = None if reading.run_origin is None else connection.lookups.get((reading.partition, reading.run_origin))
         is_early = lookup is not None and claim.question is not None and lookup.at_ms < claim.question.answered_ms
