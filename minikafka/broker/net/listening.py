@@ -210,6 +210,8 @@ def _addresses_to_bind(host: str, port: int, *, also_on_loopback: bool) -> list[
     if not has_ipv6_loopback():
         return ["127.0.0.1"]
     if port and is_port_in_use("::1", port) and not is_port_in_use("127.0.0.1", port):
+        if host != "127.0.0.1":  # clients get the name, and would reach the other program
+            raise OSError(errno.EADDRINUSE, os.strerror(errno.EADDRINUSE))
         logger.warning(
             "another program uses port %d on ::1, so clients of localhost may reach that program; "
             "connect to 127.0.0.1, or choose another port",

@@ -61,6 +61,17 @@ async def test_cluster_starts_with_a_warning_if_its_port_is_taken_only_on_ipv6(c
     assert f"port {port} on ::1" in caplog.text
 
 
+@needs_ipv6
+async def test_localhost_is_refused_if_its_port_is_taken_on_ipv6() -> None:
+    """Clients would get that name, and reach the other program."""
+    with socket.create_server(("127.0.0.1", 0)) as reserved:
+        port = reserved.getsockname()[1]
+        other = socket.create_server(("::1", port), family=socket.AF_INET6)
+    with other, pytest.raises(OSError, match="in use"):
+        async with AsyncCluster(1, host="localhost", port=port):
+            pass
+
+
 async def test_cluster_starts_without_ipv6(monkeypatch: pytest.MonkeyPatch) -> None:
     bind = socket.socket.bind
 
