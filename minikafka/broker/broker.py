@@ -7,7 +7,7 @@ is a voter.
 from __future__ import annotations
 
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, Protocol
 
@@ -156,10 +156,12 @@ class Broker:
             watermarks.
         quotas: the quotas of clients; None until there is one.
         on_quotas: called when `quotas` is set.
+        store_checks: each raises `ConfigError` if a listener could not use its stores with these dynamic configs.
     """
 
     quotas: QuotaManager | None = None
     on_quotas: Callable[[], None] | None = None
+    store_checks: Sequence[Callable[[Mapping[str, str]], None]] = ()
 
     def __init__(
         self,

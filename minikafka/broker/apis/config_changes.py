@@ -14,10 +14,11 @@ from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.loggers import change_levels
+from minikafka.core.base.config import ConfigError
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.configs import ConfigRefusal, prevalidate_changes
 from minikafka.core.metadata.controller_commands import AlterConfigs, ConfigOp, ConfigResource, OpType
-from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE
+from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE, BROKER_RESOURCE
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_request, field_or_default
 from minikafka.core.wire.versions import ApiKey
@@ -49,7 +50,12 @@ async def handle_config_change_request(request: _ConfigsRequest, context: Reques
         may_change_brokers=context.is_authorized(Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME),
     )
     checked = [
-        (resource, refusal or _authorize_and_alter_if_logger(resource, context, command.validate_only))
+        (
+            resource,
+            refusal
+            or _check_stores(resource, context, replaces_all=replaces)
+            or _authorize_and_alter_if_logger(resource, context, command.validate_only),
+        )
         for resource, refusal in zip(command.resources, checks, strict=True)
     ]
     left = tuple(resource for resource, refusal in checked if refusal is None)
@@ -71,6 +77,23 @@ def _resource_result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
         "resource_type": resource.resource_type,
         "resource_name": resource.name,
     }
+
+
+def _check_stores(resource: ConfigResource, context: RequestContext, *, replaces_all: bool) -> ConfigRefusal | None:
+    """Refuse a keystore or truststore that a listener of this broker cannot use."""
+    broker = context.broker
+    if (resource.resource_type, resource.name) != (BROKER_RESOURCE, str(broker.node_id)):
+        return None
+    from minikafka.core.metadata.broker_configs import configs_after_change
+
+    try:
+        for check in broker.store_checks:
+            check(configs_after_change(broker.image, resource, replaces_all=replaces_all))
+    except ConfigError as error:
+        return ConfigRefusal(
+            ErrorCode.INVALID_REQUEST, f"Validation of dynamic config update of SSLFactory failed: {error}"
+        )
+    return None
 
 
 def _authorize_and_alter_if_logger(

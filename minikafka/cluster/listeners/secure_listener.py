@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 logger = BrokerLogger(__name__)
 
-_OF_TLS = (
+_OF_STORES = (
     "ssl.keystore.location",
     "ssl.keystore.password",
     "ssl.keystore.key",
@@ -38,10 +38,8 @@ _OF_TLS = (
     "ssl.truststore.location",
     "ssl.truststore.password",
     "ssl.truststore.certificates",
-    "ssl.cipher.suites",
-    "ssl.client.auth",
-    "ssl.enabled.protocols",
 )
+_OF_TLS = (*_OF_STORES, "ssl.cipher.suites", "ssl.client.auth", "ssl.enabled.protocols")
 _FILES = ("ssl.keystore.location", "ssl.truststore.location")
 _PLACEHOLDER = re.compile(r"\$\{[^}:]*+:[^}]*+\}")
 _OF_BROKERS = (Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
@@ -116,15 +114,25 @@ class SecureListener:
     @property
     def _configs(self) -> ListenerConfigs:
         image = self._broker().image
-        static = image.static_config
-        dynamic = image.broker_overrides(static.node_id)
+        dynamic = image.broker_overrides(image.static_config.node_id)
         # DIVERGENCE(config-providers): the text of a placeholder must not become a password.
         ignored = [name for name, text in dynamic.items() if _PLACEHOLDER.search(text)]
         if ignored and ignored != self._ignored:
             logger.warning("config providers fill in static configs only; ignored: %s", ", ".join(ignored))
         self._ignored = ignored
-        usable = {name: text for name, text in dynamic.items() if name not in ignored}
-        return ListenerConfigs(self._listener.name, (usable, static.explicit))
+        return self._configs_with(dynamic)
+
+    def _configs_with(self, dynamic: Mapping[str, str]) -> ListenerConfigs:
+        usable = {name: text for name, text in dynamic.items() if not _PLACEHOLDER.search(text)}
+        return ListenerConfigs(self._listener.name, (usable, self._broker().image.static_config.explicit))
+
+    def check_stores(self, dynamic: Mapping[str, str]) -> None:
+        """Raise `ConfigError` if these dynamic configs would change the keystore or truststore to an unusable one."""
+        present, changed = self._configs, self._configs_with(dynamic)
+        if self._has_tls and any(present.get_text(name) != changed.get_text(name) for name in _OF_STORES):
+            from minikafka.broker.net.tls.server_context import server_context
+
+            server_context(changed, self._listener.protocol)
 
     async def load_jwks(self, config: BrokerConfig) -> None:
         """Read the keys of an OAuth provider; see `SaslListener.load_jwks`."""

@@ -349,6 +349,7 @@ class Node:
         self._dispatcher = Dispatcher(self._broker, self._traffic, environment.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas
+        self._broker.store_checks = [listener.check_stores for listener in self._secure_listeners]
         reached_host = host_for_clients(environment.broker_host or self.listeners[0].host)
         for secure in self._secure_listeners:
             secure.load_credentials()

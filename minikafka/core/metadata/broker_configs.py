@@ -8,7 +8,7 @@ org.apache.kafka.server.config.DynamicBrokerConfig; KIP-226.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from minikafka.core.base.config import BROKER_KEYS, BrokerConfig, ConfigError, ConfigType, UpdateMode
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
@@ -43,8 +43,7 @@ def check_broker_config_change(
         _check_broker_id(resource.name, receiving_broker)
     for op in resource.ops:
         _check_operation(op)
-    present = {} if replaces_all else image.configs.get((BROKER_RESOURCE, resource.name), {})
-    new_configs = _apply_operations(present, resource.ops)
+    new_configs = configs_after_change(image, resource, replaces_all=replaces_all)
     _check_dynamically_updatable(new_configs)
     try:
         for name, text in new_configs.items():
@@ -86,10 +85,10 @@ def _check_operation(op: ConfigOp) -> None:
         raise invalid_config_error(f"Config value {word} is not allowed for config key: {op.name}")
 
 
-def _apply_operations(current_configs: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
-    """Return the configs of the resource after `ops`."""
-    new_configs = dict(current_configs)
-    for op in ops:
+def configs_after_change(image: MetadataImage, resource: ConfigResource, *, replaces_all: bool) -> dict[str, str]:
+    """Return the dynamic configs of a resource after its operations."""
+    new_configs = {} if replaces_all else dict(image.configs.get((BROKER_RESOURCE, resource.name), {}))
+    for op in resource.ops:
         if op.op == OpType.DELETE:
             new_configs.pop(op.name, None)
         elif op.value is not None:

@@ -11,6 +11,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.cluster.local_requests import call_broker
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
@@ -82,21 +83,35 @@ async def test_client_certificate_is_mapped_to_the_principal(tmp_path: Path) -> 
 async def test_keystore_config_change_replaces_the_certificate_without_a_restart(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """`kafka-configs` changes it; one that cannot be read leaves the current one."""
+    """`kafka-configs` changes it; a file that becomes unreadable leaves the current one."""
     caplog.set_level(logging.WARNING)
     files = TlsFiles(tmp_path)
     first, second = (files.issue("broker", "127.0.0.1") for _ in range(2))
     async with AsyncCluster(1, {"ssl.keystore.location": first}, security="ssl") as cluster:
         for path, expected in ((None, first), (second, second), ("/none", second)):
-            if path is not None:
+            certificate = text_of(expected)
+            if path == second:
                 await set_config(cluster, "listener.name.ssl.ssl.keystore.location", path)
+            elif path is not None:
+                Path(second).unlink()  # noqa: ASYNC240 - a small file
             context = ssl.create_default_context(cafile=files.ca_file)
             _, writer = await connect(cluster, context)
             found = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
-            assert ssl.DER_cert_to_PEM_cert(found) in text_of(expected)
+            assert ssl.DER_cert_to_PEM_cert(found) in certificate
             writer.close()
             await writer.wait_closed()
     assert "listener SSL keeps its certificate: cannot read" in caplog.text
+
+
+@pytest.mark.parametrize("store", ["keystore", "truststore"])
+@pytest.mark.parametrize("broker", [1, 2])
+async def test_unreadable_store_is_refused_as_apache_kafka_does(store: str, broker: int) -> None:
+    name = f"listener.name.ssl.ssl.{store}.location"
+    async with AsyncCluster(2, security="ssl") as cluster:
+        with pytest.raises(KafkaError, match=r"update of SSLFactory failed: cannot read .*/none") as refusal:
+            await cluster.set_config({name: "/none"}, broker=broker)
+        assert refusal.value.code == ErrorCode.INVALID_REQUEST
+        assert name not in cluster._view.image().broker_overrides(broker)
 
 
 def text_of(path: str) -> str:
