@@ -32,7 +32,7 @@ def commit(consumer: Consumer, order: Message, *, skips: bool) -> None:
     consumer.commit(offsets=[place], asynchronous=False)
 
 
-def main(mistake: str) -> None:
+def main(mistake: str) -> None:  # noqa: C901 - one branch for each mistake
     """Process orders until SIGTERM."""
     servers = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
     by_itself = mistake in ("auto-commit", "no-flush")
@@ -61,12 +61,18 @@ def main(mistake: str) -> None:
             print(f"charged {order.key().decode()}")
             continue
         producer.produce("invoices", order.value(), on_delivery=fail_if_refused)
+        if mistake in ("audits", "audits-unchecked"):
+            producer.produce("audit", b"invoiced", on_delivery=fail_if_refused if mistake == "audits" else None)
         if mistake == "no-flush":
             producer.poll(0)
             continue
         producer.flush()
         if not by_itself and mistake != "commit-first":
             commit(consumer, order, skips=mistake == "commits-backlog")
+        if mistake == "audits-after-commit":
+            time.sleep(0.05)
+            producer.produce("audit", b"invoiced", on_delivery=fail_if_refused)
+            producer.flush()
     consumer.close()
 
 

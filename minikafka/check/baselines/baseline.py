@@ -42,6 +42,7 @@ class Baseline(Struct, frozen=True):
             each key does not.
         sums: for `ids`, the totals among the results that have no id.
         sums_ignored: the fields of those results that are not compared.
+        counted_topics: for `ids`, the other topics that get one result per record, without its id.
         startup: fingerprints of the results that do not come from the input.
         owners: the input record of a result without an id, by its fingerprint.
         overwrites: True if results replace earlier ones.
@@ -64,6 +65,7 @@ class Baseline(Struct, frozen=True):
     totals: set[str] = set()
     sums: list[AppResult] = []
     sums_ignored: dict[str, str] = {}
+    counted_topics: list[str] = []
     startup: set[str] = set()
     owners: dict[str, str] = {}
     overwrites: bool = False
@@ -177,6 +179,18 @@ class Baseline(Struct, frozen=True):
     def dead_letters(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the records that the application put aside instead of processing them."""
         return [result for result in results if result.sink in self.dead_letter_topics]
+
+    def records_with_results(self, results: Iterable[AppResult]) -> set[str]:
+        """Return the records that have a result in a compared sink."""
+        return self.record_ids_in(self.select_results_to_compare(results))
+
+    def shortfalls(self, results: Collection[AppResult]) -> dict[str, int]:
+        """Return how many results each counted topic lacks. The number is negative if it has too many."""
+        if not self.counted_topics:
+            return {}
+        due = len(self.records_with_results(results) & self.counts.keys())
+        counts = Counter(result.sink for result in results)
+        return {topic: due - counts[topic] for topic in self.counted_topics if counts[topic] != due}
 
     def records_lacking_results(self, results: Iterable[AppResult], records: Iterable[str]) -> list[str]:
         """Return those of the records that have too few results and no dead letter.

@@ -75,6 +75,7 @@ def derive_baseline(
         baseline = _with_running_totals(_with_result_counts(baseline, runs), runs)
         if options.compare is None and not (baseline.has_only_log_sinks or row_keys):
             baseline = _with_totals_without_id(baseline, runs, candidates, user_ignored)
+            baseline = replace(baseline, counted_topics=list(_find_counted_topics(baseline, runs, candidates)))
         keeps_order = not options.program or all(_preserves_input_order(baseline, run) for run in runs)
         baseline = replace(baseline, keeps_order=keeps_order)
     else:
@@ -380,6 +381,21 @@ def _with_totals_without_id(
     return summed if sums and not any(summed.find_mismatched_totals(run.results)[0] for run in runs) else baseline
 
 
+def _find_counted_topics(baseline: Baseline, runs: Sequence[ObservedRun], sinks: Sequence[str]) -> Iterator[str]:
+    """Yield the topics without ids that get one result per record in each run.
+
+    Any other number may depend on the time or on the batches, and rightly be lower after a fault.
+    """
+    due = [len(baseline.records_with_results(run.results)) for run in runs]
+    for topic in (sink for sink in sinks if sink not in baseline.sinks and " " not in sink):
+        by_run = [[result for result in run.results if result.sink == topic] for run in runs]
+        # The next update of a total makes up for a missing one.
+        has_totals = any(total.sink == topic for total in baseline.sums)
+        is_updated = has_totals and len(last_result_per_key(by_run[0])) < len(by_run[0])
+        if list(map(len, by_run)) == due and min(due) > 1 and not is_updated:
+            yield topic
+
+
 def _preserves_input_order(baseline: Baseline, run: ObservedRun) -> bool:
     """Return True if each partition has the results of each input partition in their order."""
     offsets: dict[object, list[int]] = defaultdict(list)
@@ -649,8 +665,9 @@ def _describe_baseline_caveats(
     summed = {(total.sink, total.key) for total in baseline.sums if total.sink != COMMAND}
     for sink in candidates:
         if sink not in baseline.sinks and all(total.sink != sink for total in baseline.sums):
+            how = "only counted" if sink in baseline.counted_topics else "not compared"
             yield (
-                f"the results in {sink} have no ids and are not compared; to check them, "
+                f"the results in {sink} have no ids and are {how}; to check them, "
                 "name only that topic with --output [no-id]"
             )
     dead = baseline.dead_letters(run.results)

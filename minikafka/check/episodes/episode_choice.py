@@ -372,6 +372,7 @@ def _program_sinks(baseline: Baseline) -> Iterator[SinkName]:
     for topic in baseline.intermediate_topics:
         if topic in usage.written and topic not in usage.changelogs:
             yield SinkName("topic", topic)
+    yield from (SinkName("topic", topic) for topic in baseline.counted_topics if topic not in usage.fetched)
 
 
 def _inapplicable_faults(

@@ -6,6 +6,7 @@ import math
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
+from itertools import starmap
 
 from msgspec.structs import replace
 
@@ -29,6 +30,7 @@ from minikafka.check.observation.result_fields import (
     last_result_per_key,
 )
 from minikafka.check.observation.results import AppResult, is_internal_topic
+from minikafka.core.base.words import format_count
 
 EXAMPLES = 2
 MARKS_MAX = 1_500
@@ -200,6 +202,10 @@ class _BaselineComparer:
         # A missing or aborted record changes the totals, and explains them.
         if baseline.has_only_log_sinks or any(anomaly.name != "repeated" for anomaly in anomalies):
             return
+        shortfalls = {topic: count for topic, count in baseline.shortfalls(self._run.results).items() if count > 0}
+        if shortfalls and not self._new_dead_letter_count():
+            yield from starmap(self._finding_for_shortfall, shortfalls.items())
+            return
         if self._new_dead_letter_count() or baseline.counts.keys() - self._run.inputs.keys():
             return  # a request that was not accepted changes the totals, too
         missing, extra = self._expected_and_actual_changed_results()
@@ -297,6 +303,12 @@ class _BaselineComparer:
         }
         cause = AnomalyCause.RESULT_VANISHED if is_listed else AnomalyCause.NOT_SENT_AGAIN
         return self._finding_for_results_without_input_record("lost", cause, shown, missing)
+
+    def _finding_for_shortfall(self, topic: str, count: int) -> Finding:
+        """Return the finding for a topic without ids. Nothing ties its results to a record, so no cause is known."""
+        ending = f"{topic} lacks {format_count(count, 'result')}; without faults, it gets one for each record"
+        story = format_run_history(self._last_episode_steps(), [ending], self._name)
+        return self._build_finding("lost", f"a result in {topic}", AnomalyCause.UNKNOWN, set(), story, count)
 
     def _finding_for_copies(self, copies: Sequence[AppResult]) -> Finding:
         """Return the finding for repeated results that belong to no known input record."""

@@ -36,11 +36,13 @@ def drop_extra_records_from_run(
 ) -> ObservedRun:
     """Return a run as it was before it got further records."""
     further = run.inputs.keys() - regular_record_ids
-    return replace(
-        run,
-        inputs={name: position for name, position in run.inputs.items() if name in regular_record_ids},
-        results=[result for result in run.results if further.isdisjoint(baseline.record_ids_of(result))],
-    )
+    results = [result for result in run.results if further.isdisjoint(baseline.record_ids_of(result))]
+    extra_count = len(further & baseline.records_with_results(run.results))
+    for topic in baseline.counted_topics if extra_count else ():
+        dropped = {result.position for result in [each for each in results if each.sink == topic][-extra_count:]}
+        results = [result for result in results if result.position not in dropped]
+    inputs = {name: position for name, position in run.inputs.items() if name in regular_record_ids}
+    return replace(run, inputs=inputs, results=results)
 
 
 def extend_baseline_with_extra_records(

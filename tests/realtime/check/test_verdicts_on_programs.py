@@ -72,6 +72,13 @@ def test_check_finds_record_loss_if_a_program_only_rarely_commits_before_process
 
 
 @pytest.mark.long
+@pytest.mark.parametrize(("design", "loses"), [("audits", False), ("audits-after-commit", True)])
+def test_check_counts_the_results_of_a_second_topic_without_ids(design: str, loses: bool) -> None:
+    findings = found([*PYTHON, design], episode="kill-after-commit", runs=None)
+    assert findings - REPEATS == ({("lost", AnomalyCause.UNKNOWN)} if loses else set())
+
+
+@pytest.mark.long
 def test_check_reports_no_loss_for_a_correct_program() -> None:
     """A kill between the result and the commit repeats a record, as it does for all consumers."""
     options = {"program": [*PYTHON, "none"], "topic": "orders", "repeats": "unavoidable"}

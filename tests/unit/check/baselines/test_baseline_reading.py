@@ -46,6 +46,33 @@ def test_results_without_a_record_id_are_compared_by_default_only_if_fault_free_
     assert remark not in baseline(rows, rows, results="cat", compare="all").remarks
 
 
+def with_audit(values: Iterable[str]) -> ObservedRun:
+    """Return a run with an invoice for each record, and these results in a second topic."""
+    return replace(run(INPUTS), results=[*run(INPUTS).results, *run(values, "audit").results])
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "counted"),
+    [
+        (["sent"] * 50, ["sent"] * 50, ["audit"]),
+        (["sent"] * 50, ["sent"] * 12, []),
+        (["ten more"] * 5, ["ten more"] * 5, []),
+        ([f"north|{n}" for n in range(50)], [f"north|{n}" for n in range(50)], []),
+    ],
+    ids=["each record", "each batch", "each tenth record", "running total"],
+)
+def test_topic_without_ids_is_counted_if_it_gets_one_result_per_record(first, second, counted) -> None:
+    assert baseline(with_audit(first), with_audit(second)).counted_topics == counted
+
+
+def test_counted_topic_needs_a_result_for_each_record_that_has_another_one() -> None:
+    complete = with_audit(["sent"] * 50)
+    found = baseline(complete, complete)
+    assert found.shortfalls(complete.results[:-2]) == {"audit": 2}
+    assert found.shortfalls(complete.results[2:-2]) == {}
+    assert found.shortfalls(complete.results[1:]) == {"audit": -1}
+
+
 def test_fault_free_run_reports_how_many_records_have_a_result() -> None:
     """A filter drops some records in each run, and another record may have two results."""
     few = run([*list(INPUTS)[:5], "order-0"])
