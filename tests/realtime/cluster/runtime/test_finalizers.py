@@ -110,7 +110,8 @@ async def main():
             producer.produce("farewells", b"goodbye")
             producer.flush(2)
 
-        while "producer.flush(2)" not in str(cluster.summary()):  # the watch needs turns on a busy machine
+        blamed = "producer.flush(2)"  # a busy machine can stall at the next line, which the summary then quotes
+        while blamed not in str(cluster.summary()):  # the watch needs turns on a busy machine
             Garbage(say_goodbye)
             gc.collect()
         await asyncio.to_thread(producer.flush)
