@@ -640,7 +640,7 @@ def _describe_baseline(baseline: Baseline, runs: Sequence[ObservedRun]) -> str:
     results = format_count(len(baseline.results), "result")
     assigned = sum(map(_expects_result_in_any_sink, baseline.counts.values()))
     is_assigned = all(baseline.record_ids_of(result) for result in baseline.results)
-    if baseline.compare == "ids" or (assigned and is_assigned):
+    if baseline.compare == "ids" or (assigned == records > 0 and is_assigned):
         verb = "has" if assigned == 1 else "have"
         text = f"{assigned} of {format_count(records, 'record')} {verb} a result in {where}"
     elif records:
@@ -663,13 +663,14 @@ def _describe_baseline_caveats(
     options: CheckOptions, baseline: Baseline, run: ObservedRun, candidates: Sequence[str]
 ) -> Iterator[str]:
     summed = {(total.sink, total.key) for total in baseline.sums if total.sink != COMMAND}
-    for sink in candidates:
-        if sink not in baseline.sinks and all(total.sink != sink for total in baseline.sums):
-            how = "only counted" if sink in baseline.counted_topics else "not compared"
-            yield (
-                f"the results in {sink} have no ids and are {how}; to check them, "
-                "name only that topic with --output [no-id]"
-            )
+    compared = {*baseline.sinks, *(total.sink for total in baseline.sums)}
+    for sink in (sink for sink in candidates if sink not in compared):
+        how = (
+            "only counted; to compare their values"
+            if sink in baseline.counted_topics
+            else "not compared; to check them"
+        )
+        yield f"the results in {sink} have no ids and are {how}, name only that topic with --output [no-id]"
     dead = baseline.dead_letters(run.results)
     if dead:
         topics = format_list(dict.fromkeys(result.sink for result in dead))
@@ -706,7 +707,7 @@ def _describe_baseline_caveats(
             "name the real results with --results"
         )
     printed_before = {result.value for result in run.before}
-    results = [r for r in run.results if r.sink in candidates and r.value not in printed_before]
+    results = [r for r in run.results if r.sink in compared and r.value not in printed_before]
     yield from describe_ignored_fields(baseline, baseline.results if baseline.has_only_log_sinks else results)
     if not baseline.keeps_order:
         yield "the order of the results varies even without faults, and is not judged [varying-order]"

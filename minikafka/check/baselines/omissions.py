@@ -53,9 +53,14 @@ def _rule_excluding_result_from_comparison(baseline: Baseline, result: AppResult
     has_ids = baseline.compare == "ids"
     counts = [baseline.counts.get(name, {}).get(result.sink, (0, 0)) for name in records]
     looks_like_aggregate = result in baseline.sums
+    is_earlier_total = (
+        not (records or looks_like_aggregate)
+        and result.key is not None
+        and any((total.sink, total.key) == (result.sink, result.key) for total in baseline.sums)
+    )
     applies = {
         "log": has_ids and baseline.has_only_log_sinks,
-        "last-only": baseline.compare == "last",
+        "last-only": baseline.compare == "last" or is_earlier_total,
         "batch": has_ids and len(records) > 1,
         "varying-count": any(least < most for least, most in counts),
         "no-id": has_ids and not records and not looks_like_aggregate,

@@ -308,7 +308,8 @@ class _BaselineComparer:
         """Return the finding for a topic without ids. Nothing ties its results to a record, so no cause is known."""
         ending = f"{topic} lacks {format_count(count, 'result')}; without faults, it gets one for each record"
         story = format_run_history(self._last_episode_steps(), [ending], self._name)
-        return self._build_finding("lost", f"a result in {topic}", AnomalyCause.UNKNOWN, set(), story, count)
+        facts = _true_facts({Fact.WORK_INTERRUPTED: self._was_work_interrupted()})
+        return self._build_finding("lost", f"a result in {topic}", AnomalyCause.UNKNOWN, facts, story, count)
 
     def _finding_for_copies(self, copies: Sequence[AppResult]) -> Finding:
         """Return the finding for repeated results that belong to no known input record."""
@@ -387,8 +388,7 @@ class _BaselineComparer:
             Fact.VALUES_DIFFER: True,
             Fact.VALUES_HIGHER: is_higher,
             Fact.WORK_REPEATED: self._has_redelivery_or_resend(),
-            Fact.WORK_INTERRUPTED: any(step.kind in (*_FAULTS, "refused") for step in self._assigned.steps)
-            or any(episode.has_failed_write for episode in self._assigned.episodes),
+            Fact.WORK_INTERRUPTED: self._was_work_interrupted(),
             Fact.GONE_WITH_PROCESS: self._baseline.usage.in_memory,
         }
         is_higher &= shown[Fact.WORK_REPEATED]
@@ -407,6 +407,11 @@ class _BaselineComparer:
         names = find_record_ids(self._baseline.topics, first.text)
         about = names[0] if names else first.key or format_result(first)
         return self._build_finding("different", about, cause, _true_facts(shown), story, max(len(missing), len(extra)))
+
+    def _was_work_interrupted(self) -> bool:
+        run = self._assigned
+        has_fault = any(step.kind in (*_FAULTS, "refused") for step in run.steps)
+        return has_fault or any(episode.has_failed_write for episode in run.episodes)
 
     def _are_final_counts_too_high(self) -> bool:
         """Return True if the results update keys, and the final values are higher than expected."""

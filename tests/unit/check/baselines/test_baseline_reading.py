@@ -68,6 +68,8 @@ def test_topic_without_ids_is_counted_if_it_gets_one_result_per_record(first, se
 def test_counted_topic_needs_a_result_for_each_record_that_has_another_one() -> None:
     complete = with_audit(["sent"] * 50)
     found = baseline(complete, complete)
+    (remark,) = found.remarks
+    assert remark.startswith("the results in audit have no ids and are only counted")
     assert found.shortfalls(complete.results[:-2]) == {"audit": 2}
     assert found.shortfalls(complete.results[2:-2]) == {}
     assert found.shortfalls(complete.results[1:]) == {"audit": -1}
