@@ -20,11 +20,9 @@ RECONNECT_MS = 10_000
 _FORMER_SEATS_MAX = 8
 
 
-def offer(claims: ClaimTable, reading: Reading) -> list[Seat]:
-    """Make a reading's connection a candidate for the seats that it may fill, and return these."""
-    connection, offered = reading.connection, []
-    known = {each.consumer for each in connection.seats}
-    namesakes = [each for each in claims.namesake_claims(reading) if each.consumer not in known]
+def offer(claims: ClaimTable, reading: Reading, namesakes: list[Claim]) -> dict[Seat, Claim]:
+    """Make a reading's connection a candidate for the seats of some claims, and return those that it may fill."""
+    connection, offered = reading.connection, {}
     newest_ms = max((each.question.arrived_ms for each in namesakes if each.question and not each.takers), default=0)
     for claim in namesakes:
         is_older = connection.first_fetch_ms < claim.consumer.first_seen_ms
@@ -43,7 +41,7 @@ def offer(claims: ClaimTable, reading: Reading) -> list[Seat]:
             fits_all = not (is_unlikely or others) and all(fits(claims, seat, each) for each in own)
             if fits_all or (is_free and not seat.is_optional and not any(each.is_confirmed for each in others)):
                 seat.add(connection, fits=fits_all)
-                offered.append(seat)
+                offered[seat] = claim
     return offered
 
 

@@ -186,13 +186,9 @@ class ClaimTable:
 
     # --- the claims that concern a connection ---
 
-    def namesake_claims(self, reading: Reading) -> list[Claim]:
-        """Return the claims on a reading's partition of all consumers with its client id.
-
-        A member can still begin the fetches that it had prepared before it lost the partition.
-        """
-        client_id, since_ms = reading.connection.client_id, reading.began_ms - HOLD_MS
-        claims = (each for own in self._claims.get(reading.partition, {}).values() for each in own)
+    def namesake_claims(self, partition: TopicPartition, client_id: str, since_ms: int) -> list[Claim]:
+        """Return the claims on a partition that the consumers with a client id have had after some time."""
+        claims = (each for own in self._claims.get(partition, {}).values() for each in own)
         return [each for each in claims if each.consumer.client_id == client_id and since_ms < each.revoked_ms]
 
     def claim_for(self, owner: Consumer, reading: Reading) -> Claim | None:

@@ -115,7 +115,8 @@ class CommitFollower:
         may_precede_fetch = self._may_precede_fetch(progress, topic_id, move.offset)
         starting = self._explain_commit_of_start(progress, topic_id, consumer, move) if may_precede_fetch else []
         explaining = [each for each in find_explaining() if each in possible]
-        if not (starting or may_precede_fetch or any(each.is_running for each in explaining)):
+        is_explained = starting or may_precede_fetch or any(each.is_running for each in explaining)
+        if not (is_explained or consumer.is_lost_in_crowd):
             may_take_over = commit.is_members and not explaining and not any(each.is_running for each in possible)
             readings = [
                 each
@@ -239,7 +240,7 @@ class CommitFollower:
             if each.connection.is_open and each.connection.consumer is None
             if each.connection.client_id == consumer.client_id and consumer.group not in each.connection.owners
         ]
-        if readings:
+        if readings and not consumer.is_lost_in_crowd:
             progress = self._ledger.progress(self._ledger.group(consumer.group), topic.topic_id, partition, topic)
             move = Move(0, topic.partitions[partition.partition].leader_epoch)
             progress.adopt(self._ledger.ownership.adopt(consumer, readings, now_ms), [], move)

@@ -111,6 +111,7 @@ class Consumer:
         member_id: empty if it has never joined.
         tenure: its present or last membership.
         is_assigned: True if its claims are those of its assignment.
+        is_lost_in_crowd: True if it has had too many namesakes at once, so that its later connections are unknown.
         asked_ms: when it first asked for the committed offset of each partition.
         first_commit_ms: None if it has not tried to commit.
         commits: the offsets that it has committed outside transactions.
@@ -127,6 +128,7 @@ class Consumer:
     tenure: Tenure | None = None
     has_left_group: bool = False
     is_assigned: bool = False
+    is_lost_in_crowd: bool = False
     asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
     first_commit_ms: int | None = None
     commits: dict[TopicPartition, Offset] = field(default_factory=dict)

@@ -16,7 +16,6 @@ from minikafka.broker.clients.connections import (
     Consumer,
     LogEdge,
     Reading,
-    Seat,
     put_newest,
 )
 from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
@@ -80,7 +79,7 @@ class GroupLedger:
 
     def __init__(self) -> None:
         self.claims = ClaimTable()
-        self.ownership = Ownership(self.claims, self._follow)
+        self.ownership = Ownership(self.claims, self._progress_of)
         self.groups: dict[str, GroupHistory] = {}
         self.forgotten: dict[str, None] = {}
         self._partitions: dict[tuple[TopicId, int], PartitionReads] = {}
@@ -123,12 +122,13 @@ class GroupLedger:
 
     # --- leaders ---
 
-    def _follow(self, claim: Claim, seat: Seat, reading: Reading) -> None:
-        if (reading.topic_id, reading.partition.partition) in self._partitions:  # else its topic is deleted
-            # `group` would change the order of the groups, over which a caller of `trails_of` may iterate.
-            group = self.groups.get(claim.group) or self.group(claim.group)
-            group.saved = None
-            self.progress(group, reading.topic_id, reading.partition).take(claim, seat, reading)
+    def _progress_of(self, claim: Claim, reading: Reading) -> GroupProgress | None:
+        if (reading.topic_id, reading.partition.partition) not in self._partitions:
+            return None
+        # `group` would change the order of the groups, over which a caller of `trails_of` may iterate.
+        group = self.groups.get(claim.group) or self.group(claim.group)
+        group.saved = None
+        return self.progress(group, reading.topic_id, reading.partition)
 
     def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
         """Keep the offsets of the unconsumed records below `end`, which a leader is about to delete."""

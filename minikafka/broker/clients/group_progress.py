@@ -37,6 +37,7 @@ class GroupProgress:
         offers: the connections that have got trails, for each seat that can still matter.
         is_sampled: True if some takers of `claim` have no trail.
         is_crowded: True if a possible history has no trail, so that all answers are uncertain.
+        crowd_start: the highest offset that a reading without a trail has looked up as the end of the log, and begun at.
         steady: the reading of the only trail, while it explains the commits on `steady_connection` without any work.
     """
 
@@ -58,6 +59,7 @@ class GroupProgress:
     offers: dict[Seat, frozenset[ClientConnection]] = field(default_factory=dict)
     is_sampled: bool = False
     is_crowded: bool = False
+    crowd_start: Offset | None = None
     steady: Reading | None = None
     steady_connection: ClientConnection | None = None
 
@@ -120,6 +122,7 @@ class GroupProgress:
             is_written: True if the coordinator has an offset, even one that is not replicated and so not given out.
         """
         self.asked = claim
+        self.is_crowded |= claim.consumer.is_lost_in_crowd
         if offset is not None:
             self.begin_at(offset)
         stable = next(iter(self.before_transactions.values()), self.committed)
@@ -136,6 +139,12 @@ class GroupProgress:
         for trail in self._trails_with(claim, seat, reading):
             trail.take(claim, reading, reading.move, self.past)
         self.check_invariants()
+
+    def lose_in_crowd(self, reading: Reading) -> None:
+        """Note that a reading without a trail may be the group's."""
+        self.is_crowded = True
+        if reading.run_origin == "latest":
+            self.crowd_start = max(self.crowd_start or 0, reading.move.offset)
 
     def adopt(self, claim: Claim, predecessors: list[Reading], move: Move) -> None:
         """Add the trails in which the takers of a claim were reading for the group all along."""

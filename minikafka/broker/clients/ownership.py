@@ -13,22 +13,26 @@ from collections.abc import Callable
 
 from minikafka.broker.clients import candidates
 from minikafka.broker.clients.candidates import CONNECT_MS
-from minikafka.broker.clients.claim_table import ClaimTable
+from minikafka.broker.clients.claim_table import HOLD_MS, ClaimTable
 from minikafka.broker.clients.claims import Claim, Start
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading, Seat
+from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.seats import solve
+
+NAMESAKES_MAX = 100
+"""A connection that may belong to more consumers gets no owner, because the work would grow with their square."""
 
 
 class Ownership:
     """Adds the candidates that fetches show, and removes those that later facts contradict.
 
     Args:
-        follow: is called when a reading may have met a claim.
+        progress_of: returns the entry of a claim's group for a reading; None if its topic is deleted.
     """
 
-    def __init__(self, claims: ClaimTable, follow: Callable[[Claim, Seat, Reading], None]) -> None:
+    def __init__(self, claims: ClaimTable, progress_of: Callable[[Claim, Reading], GroupProgress | None]) -> None:
         self._claims = claims
-        self._follow = follow
+        self._progress_of = progress_of
 
     # --- fetches ---
 
@@ -43,16 +47,40 @@ class Ownership:
             changed = [each for each in fitting if not candidates.fits(self._claims, each, reading)]
             for seat in changed:
                 seat.add(connection, fits=False)
-            self._solve(changed + candidates.offer(self._claims, reading), [connection])
+            self._solve(changed + self._offer(reading), [connection])
         for seat in self._seats_of(connection) if len(connection.partitions) > 1 else ():
             self._join_seats(seat)
         for seat in self._seats_of(connection):
             self._begin(seat, reading)
         self._claims.changed.notify_watchers()
 
+    def _offer(self, reading: Reading) -> list[Seat]:
+        """Make a connection a candidate for the seats of its namesakes, or give up on them if they are too many."""
+        known = {each.consumer for each in reading.connection.seats}
+        namesakes = self._namesake_claims(reading)
+        others = [each for each in namesakes if not (each.consumer in known or each.consumer.is_lost_in_crowd)]
+        offered = candidates.offer(self._claims, reading, others)
+        is_crowd = len(offered) > NAMESAKES_MAX
+        for seat, claim in offered.items() if is_crowd else ():
+            seat.remove(reading.connection)
+            claim.consumer.is_lost_in_crowd = True
+        self._tell_crowd(reading, namesakes)
+        return [] if is_crowd else list(offered)
+
+    def _namesake_claims(self, reading: Reading) -> list[Claim]:
+        """A member can still begin the fetches that it had prepared before it lost the partition."""
+        return self._claims.namesake_claims(reading.partition, reading.connection.client_id, reading.began_ms - HOLD_MS)
+
+    def _tell_crowd(self, reading: Reading, namesakes: list[Claim]) -> None:
+        for claim in (each for each in namesakes if each.consumer.is_lost_in_crowd):
+            if (progress := self._progress_of(claim, reading)) is not None:
+                progress.lose_in_crowd(reading)
+
     def on_moved(self, reading: Reading) -> list[str]:
         """Return the groups whose claims a reading meets by fetching at a new offset."""
         groups = []
+        if reading.run_origin == "latest" and not reading.connection.is_proven:
+            self._tell_crowd(reading, self._namesake_claims(reading))
         for seat in self._seats_of(reading.connection):
             claim = self._claims.claim_for(seat.consumer, reading)
             if claim is None:
@@ -113,7 +141,8 @@ class Ownership:
         has_no_offset = claim.question is not None and claim.question.offset is None
         if len(reading.edges) == 1 and (has_no_offset or reading.move.was_refused):
             seat.reset_edges[reading.connection] = reading.edges[0]
-        self._follow(claim, seat, reading)
+        if (progress := self._progress_of(claim, reading)) is not None:
+            progress.take(claim, seat, reading)
         if is_needed:  # the connection had begun with a partition that the member had lost
             seat.is_optional = False
             self._solve([seat], [reading.connection])

@@ -140,9 +140,8 @@ class MissFinder:
                 misses.uncertain.append(misses.forgotten[-1])
             if ranges := self._ranges(partition, uncertain):
                 misses.uncertain += ranges
-                misses.client_ids = sorted(
-                    {*misses.client_ids, *(each.consumer.client_id for each in trails if each.consumer)}
-                )
+                consumers = [each.consumer for each in (*trails, progress.asked) if each and each.consumer]
+                misses.client_ids = sorted({*misses.client_ids, *(each.client_id for each in consumers)})
         misses.is_exact = self._budget.is_exact
         return misses
 

@@ -33,6 +33,7 @@ def latest_starts(history: ClientHistory) -> list[Claim]:
     """Return, for each group and partition, the latest claim since the last restore for which a consumer has asked."""
     asked = (each.asked for group in history.ledger.groups.values() for each in group.progress.values())
     starts = [claim for claim in asked if claim is not None and claim.at_ms > history.restored_ms]
+    starts = [claim for claim in starts if not claim.consumer.is_lost_in_crowd]  # it may have fetched
     return sorted(starts, key=lambda claim: (claim.group, claim.partition))
 
 

@@ -32,7 +32,7 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
             topics = {key.topic for key in offsets}
             # A consumer with `assign()` can seek in one partition, and ask for its offsets only in the others.
             for each in () if known is None or group.protocol_type else known.progress.values():
-                if each.claim is not None and each.partition.topic in topics:
+                if (each.claim or each.is_crowded) and each.partition.topic in topics:
                     offsets.setdefault(each.partition, None)
             return MissFinder(brokers, name, offsets, bytes_max).misses()
         has_coordinator = True
@@ -42,7 +42,10 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
     offsets = {
         each.partition: None if has_coordinator else each.committed
         for each in ([] if known is None else known.progress.values())
-        if each.committed is not None or each.claim or (known and each.partition.topic in known.subscriptions)
+        if each.committed is not None
+        or each.claim
+        or each.is_crowded
+        or (known and each.partition.topic in known.subscriptions)
     }
     if not offsets and (known is None or not known.members) and name not in brokers.clients.ledger.forgotten:
         return GroupMisses(name, is_known=False)

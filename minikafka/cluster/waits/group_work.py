@@ -71,7 +71,7 @@ class GroupWorkReader:
                     starts[partition] = max(each.next_unconfirmed for each in passing)
                     first = max(first, starts[partition])
                 possible = trails
-            if progress is not None and (start := self._start_of_successor(progress)) is not None:
+            if progress is not None and (start := self._start_without_trail(progress, starts)) is not None:
                 starts[partition] = starts_with_gaps[partition] = start
                 first = max(first, start)
             readers = [each.reading.connection for each in possible if each.reading]
@@ -88,6 +88,12 @@ class GroupWorkReader:
         is_choosing = asked is not None and not asked.takers and asked.consumer.connection.is_open
         since_ms = max(self._history.changed_ms, asked.at_ms if asked and is_choosing else -1)
         return [each for each in trails if each.has_position and each.fetched_ms >= since_ms]
+
+    def _start_without_trail(self, progress: GroupProgress, starts: Mapping[TopicPartition, Offset]) -> Offset | None:
+        """Return where a consumer whose connection is unknown may have begun."""
+        if progress.crowd_start is not None and progress.committed is None:
+            return max(progress.crowd_start, starts.get(progress.partition, 0))
+        return self._start_of_successor(progress)
 
     def _start_of_successor(self, progress: GroupProgress) -> Offset | None:
         """Return where a consumer that chooses its own offsets may have begun again after a restart.
@@ -135,7 +141,8 @@ class GroupWorkReader:
 
     def _asked_partitions(self, consumer: Consumer) -> Iterator[TopicPartition]:
         """Yield the partitions whose offsets a consumer has asked for. A tool neither commits nor fetches then."""
-        return (key for key in consumer.asked_ms if consumer.first_commit_ms is not None or consumer.readings_of(key))
+        may_read_all = consumer.first_commit_ms is not None or consumer.is_lost_in_crowd
+        return (key for key in consumer.asked_ms if may_read_all or consumer.readings_of(key))
 
     def _fetched_partitions(self, consumer: Consumer) -> Iterator[TopicPartition]:
         """Yield what a consumer that chooses its own offsets has fetched, in the topics of the group's commits."""

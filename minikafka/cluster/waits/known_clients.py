@@ -173,14 +173,26 @@ class KnownClients:
             known = self.history.members_of(group.name).get(member.member_id)
             # A member that joins by calls within this process owns no connection, so any that is free counts.
             is_in_process = known is not None and not known.connection
+            may_be_any = known is not None and self._has_begun_in_crowd(known.consumer, partition)
             return any(
                 fetch.at_ms > changed_ms
                 and fetch.connection.client_id == member.client_id
-                and (not fetch.connection.owners if is_in_process else self._may_prove(fetch, group.name))
+                and (not fetch.connection.owners if is_in_process else may_be_any or self._may_prove(fetch, group.name))
                 for fetch in self._current_fetches(partition, called_ms)
             )
 
         return all(has_position(member, partition) for member in group.members for partition in member.partitions)
+
+    def _has_begun_in_crowd(self, consumer: Consumer | None, partition: TopicPartition) -> bool:
+        """Return True if a consumer's connection is unknown, and its namesakes have enough or have had the time."""
+        claims = self.history.ledger.claims
+        claim = claims.claim_of(consumer, partition) if consumer is not None and consumer.is_lost_in_crowd else None
+        if claim is None or claim.is_held:
+            return False
+        client_id = claim.consumer.client_id
+        count = sum(each.connection.client_id == client_id for each in self._fetches.get(partition, ()))
+        needed = len(claims.namesake_claims(partition, client_id, self._now_ms))
+        return count >= needed or claim.at_ms + HOLD_MS <= self._now_ms
 
     def _may_prove(self, fetch: PartitionFetch, name: str) -> bool:
         """Return True if a fetch is the group's, or may be so while no other connection is expected."""

@@ -7,6 +7,8 @@ import pytest
 from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener, TopicPartition
 
 from minikafka import FaultRule, sim
+from minikafka.broker.clients.ownership import NAMESAKES_MAX
+from minikafka.cluster.internals import brokers_of
 
 CONFIG = {"offsets.topic.num.partitions": 1, "group.min.session.timeout.ms": 1_000}
 FIRST = TopicPartition("orders", 0)
@@ -57,6 +59,28 @@ async def test_groups_that_start_together_get_their_own_answers_also_after_a_new
         await s.cluster.produce("orders", "new")
         await consume(alerts)
         await s.cluster.wait_consumed("alerts", 0)
+
+
+@sim.test(seeds=1, brokers=1, topics={"orders": 1}, config=CONFIG, random_faults=False)
+async def test_too_many_namesakes_at_once_get_a_refusal_and_fail_no_wait(s):
+    await s.cluster.produce("orders", ["old"] * 3)
+    s.cluster.faults.add(FaultRule("ListOffsets", delay=3))  # all have asked before the first one fetches
+    groups = {f"group-{n}": "latest" if n % 2 else "earliest" for n in range(NAMESAKES_MAX + 1)}
+    async with together(*(consumer(s, *each) for each in groups.items())) as (first, second, *_):
+        await s.cluster.wait_for_group("group-1")
+        await s.sleep(3)
+        await s.cluster.wait_consumed("group-1", 0)
+        await s.cluster.produce("orders", "new")
+        with pytest.raises(TimeoutError, match="has not committed everything"):
+            await s.cluster.wait_consumed("group-1", 1)
+        for service in (first, first, first, first, second):
+            await consume(service)
+        for group in ("group-0", "group-1"):
+            await s.cluster.wait_consumed(group, 0)
+            with pytest.raises(RuntimeError, match=r"client id 'aiokafka.*client\.id of their own"):
+                missed(s, group)
+        assert not any(each.owners for each in brokers_of(s.cluster).clients.open_connections())
+        assert "has not fetched" not in str(s.cluster.summary())
 
 
 async def seconds_until_ready_beside_a_silent_group(s, **settings):
