@@ -125,6 +125,7 @@ class BrokerStub:
         self.node_id = node_id
         self.observer = None
         self.quotas = None
+        self.store_checks = ()
         self.memory_limit: MemoryLimit | None = None
         self.config = BrokerConfig.parse(node_id, config or {}, release)
         self.cluster_id = CLUSTER_ID
