@@ -140,7 +140,9 @@ class MissFinder:
                 misses.uncertain.append(misses.forgotten[-1])
             if ranges := self._ranges(partition, uncertain):
                 misses.uncertain += ranges
-                consumers = [each.consumer for each in (*trails, progress.asked) if each and each.consumer]
+                # A later consumer may have a client id of its own, which is then not the cause.
+                crowd = [each for each in (self._group.consumers if self._group else ()) if each.is_lost_in_crowd]
+                consumers = crowd or [each.consumer for each in trails if each.consumer]
                 misses.client_ids = sorted({*misses.client_ids, *(each.client_id for each in consumers)})
         misses.is_exact = self._budget.is_exact
         return misses

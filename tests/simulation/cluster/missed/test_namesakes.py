@@ -62,7 +62,7 @@ async def test_groups_that_start_together_get_their_own_answers_also_after_a_new
 
 
 @sim.test(seeds=1, brokers=1, topics={"orders": 1}, config=CONFIG, random_faults=False)
-async def test_too_many_namesakes_at_once_get_a_refusal_and_fail_no_wait(s):
+async def test_missed_records_raises_but_waits_return_if_over_100_groups_with_one_client_id_start_at_once(s):
     await s.cluster.produce("orders", ["old"] * 3)
     s.cluster.faults.add(FaultRule("ListOffsets", delay=3))  # all have asked before the first one fetches
     groups = {f"group-{n}": "latest" if n % 2 else "earliest" for n in range(NAMESAKES_MAX + 1)}
@@ -81,6 +81,10 @@ async def test_too_many_namesakes_at_once_get_a_refusal_and_fail_no_wait(s):
                 missed(s, group)
         assert not any(each.owners for each in brokers_of(s.cluster).clients.open_connections())
         assert "has not fetched" not in str(s.cluster.summary())
+    async with consumer(s, "group-0", "earliest", client_id="archive"):
+        await s.cluster.wait_for_group("group-0")
+        with pytest.raises(RuntimeError, match=r"client id 'aiokafka[^']*' may be its own"):
+            missed(s, "group-0")
 
 
 async def seconds_until_ready_beside_a_silent_group(s, **settings):
