@@ -37,7 +37,7 @@ class GroupProgress:
         offers: the connections that have got trails, for each seat that can still matter.
         is_sampled: True if some takers of `claim` have no trail.
         is_crowded: True if a possible history has no trail, so that all answers are uncertain.
-        crowd_start: the highest offset that a reading without a trail has looked up as the end of the log, and begun at.
+        crowd_start: the highest offset at which an unattributed connection has begun after it had asked for the log's end.
         steady: the reading of the only trail, while it explains the commits on `steady_connection` without any work.
     """
 

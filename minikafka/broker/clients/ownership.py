@@ -20,7 +20,7 @@ from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.seats import solve
 
 NAMESAKES_MAX = 100
-"""A connection that may belong to more consumers gets no owner, because the work would grow with their square."""
+"""If a connection may belong to more consumers than this, it gets no owner, because matching them takes too long."""
 
 
 class Ownership:

@@ -184,7 +184,10 @@ class KnownClients:
         return all(has_position(member, partition) for member in group.members for partition in member.partitions)
 
     def _has_begun_in_crowd(self, consumer: Consumer | None, partition: TopicPartition) -> bool:
-        """Return True if a consumer's connection is unknown, and its namesakes have enough or have had the time."""
+        """Return True if a consumer that is lost in a crowd has probably begun to fetch.
+
+        That is so if there are as many connections as consumers with its client id, or if `HOLD_MS` has passed.
+        """
         claims = self.history.ledger.claims
         claim = claims.claim_of(consumer, partition) if consumer is not None and consumer.is_lost_in_crowd else None
         if claim is None or claim.is_held:

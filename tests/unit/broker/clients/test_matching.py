@@ -14,7 +14,7 @@ def all_largest(candidates):
     return [each for each in matchings if len(each) == size]
 
 
-def test_result_equals_that_of_a_brute_force_search():
+def test_largest_matchings_agrees_with_a_brute_force_search():
     draws = Random(0)
     for _ in range(500):
         candidates = {seat: draws.sample(range(5), draws.randint(0, 3)) for seat in "abcde"[: draws.randint(0, 5)]}

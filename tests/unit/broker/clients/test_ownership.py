@@ -34,7 +34,7 @@ def begin_at_end(ledger, now_ms):
 
 
 @pytest.mark.parametrize("late_ms", [150, 1_500], ids=["before the successor", "after it"])
-def test_fetch_of_a_revoked_partition_keeps_its_member_and_the_reason_latest(late_ms):
+def test_late_fetch_of_a_revoked_partition_is_attributed_to_the_former_owner_and_is_not_taken_for_a_seek(late_ms):
     ledger = GroupLedger()
     first, second = (Consumer("billing", connect(0), 0, member_id=name) for name in ("first", "second"))
     assign(ledger, first, 10)

@@ -31,7 +31,7 @@ def owners_after(arrivals):
         pytest.param(["ab", "B"], ["a", "b"], id="a consumer has sought"),
     ],
 )
-def test_connections_get_the_same_groups_in_any_order_of_arrival(candidates, owners):
+def test_connections_are_attributed_to_the_same_groups_in_any_order_of_arrival(candidates, owners):
     for arrivals in permutations(enumerate(candidates)):
         assert owners_after(arrivals) == dict(enumerate(owners))
 

@@ -65,7 +65,7 @@ def test_topic_without_ids_is_counted_if_it_gets_one_result_per_record(first, se
     assert baseline(with_audit(first), with_audit(second)).counted_topics == counted
 
 
-def test_counted_topic_needs_a_result_for_each_record_that_has_another_one() -> None:
+def test_topic_without_ids_must_have_as_many_results_as_there_are_processed_records() -> None:
     complete = with_audit(["sent"] * 50)
     found = baseline(complete, complete)
     (remark,) = found.remarks

@@ -105,7 +105,9 @@ async def test_keystore_config_change_replaces_the_certificate_without_a_restart
 
 @pytest.mark.parametrize("store", ["keystore", "truststore"])
 @pytest.mark.parametrize("broker", [1, 2])
-async def test_unreadable_store_is_refused_as_apache_kafka_does(store: str, broker: int) -> None:
+async def test_config_change_to_an_unreadable_keystore_or_truststore_gets_invalid_request(
+    store: str, broker: int
+) -> None:
     name = f"listener.name.ssl.ssl.{store}.location"
     async with AsyncCluster(2, security="ssl") as cluster:
         with pytest.raises(KafkaError, match=r"update of SSLFactory failed: cannot read .*/none") as refusal:
