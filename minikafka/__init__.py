@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from minikafka.check.checking import run_check
     from minikafka.check.judging.findings import Finding
     from minikafka.check.judging.verdict import ApplicationFailed, Verdict
-    from minikafka.cluster.client.errors import ConnectionLost
     from minikafka.cluster.client.single_requests import (
         Client,
         FetchResult,
@@ -48,11 +47,11 @@ if TYPE_CHECKING:
     from minikafka.cluster.views.event_log import EventLog
     from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
     from minikafka.cluster.waits.group_view import Group, GroupMember, GroupOffset
-    from minikafka.core.base.config import ConfigError
-    from minikafka.core.base.config_keys import ConfigWarning
-    from minikafka.core.base.errors import ErrorCode, KafkaError
+    from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
     from minikafka.core.base.events import Event
     from minikafka.core.base.ids import TopicPartition
+    from minikafka.core.config.keys import ConfigWarning
+    from minikafka.core.config.values import ConfigError
     from minikafka.core.wire.versions import ApiKey
     from minikafka.faults import Fault
     from minikafka.http.server import HttpServer
@@ -132,9 +131,9 @@ _HOMES = {
     "ClusterClock": "minikafka.cluster.timing.cluster_clock",
     "ClusterNetwork": "minikafka.cluster.faults.network_faults",
     "ClusterSnapshot": "minikafka.cluster.snapshots.saved_cluster",
-    "ConfigError": "minikafka.core.base.config",
-    "ConfigWarning": "minikafka.core.base.config_keys",
-    "ConnectionLost": "minikafka.cluster.client.errors",
+    "ConfigError": "minikafka.core.config.values",
+    "ConfigWarning": "minikafka.core.config.keys",
+    "ConnectionLost": "minikafka.core.base.errors",
     "ConnectionRecord": "minikafka.broker.net.connection_log",
     "ErrorCode": "minikafka.core.base.errors",
     "Event": "minikafka.core.base.events",

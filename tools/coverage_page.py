@@ -6,8 +6,8 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from minikafka.core.base.config_brokers import BROKER_KEYS
-from minikafka.core.base.config_unused import configs_without_effect, unimplemented_feature_of_config
+from minikafka.core.config.brokers import BROKER_KEYS
+from minikafka.core.config.unused import configs_without_effect, unimplemented_feature_of_config
 from minikafka.core.wire.releases import get_release
 
 __all__ = ["coverage_document"]

@@ -15,9 +15,9 @@ from minikafka.cli.command_line import root
 from minikafka.cluster.exposed_methods import cli_command_for_method
 from minikafka.cluster.views.fault_events import FaultInjected
 from minikafka.core.base import event_reasons, events
-from minikafka.http.broker_fault_routes import FAULT_ROUTES
 from minikafka.http.metrics import METRICS
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.broker_fault_routes import FAULT_ROUTES
+from minikafka.http.routes.route_table import ROUTES
 
 __all__ = ["events_page", "faults_page", "options_page", "routes_page"]
 

@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 from msgspec import structs
 
 from minikafka.bench.experiment import ClusterPlan, FaultStep
-from minikafka.core.base.config import format_config_value
 from minikafka.core.base.words import format_list
+from minikafka.core.config.values import format_config_value
 from minikafka.faults import Endpoint, Fault, NetworkPartition, Reassign, SetLink, cluster_faults, named
 from minikafka.faults.effect import Effect, Quota
 

@@ -33,11 +33,11 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import ISR_CHANGES, BrokerServices, Channels, MetadataView, Races
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.clock import Clock, TimerSource
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import ZERO_ID, BrokerId
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.clean_shutdown import write_clean_shutdown
 from minikafka.core.log.log_memory import UNREAD_BYTES_MAX, DamagedRecords, LogMemory
 from minikafka.core.log.partition_log import LogObserver

@@ -15,10 +15,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.broker.requests.client_metric import PushedMetrics
-from minikafka.core.base.config_client_metrics import parse_match_patterns, resolve_client_metrics_config
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.seeds import random_id
+from minikafka.core.config.client_metrics import parse_match_patterns, resolve_client_metrics_config
 from minikafka.core.records.batch import crc32c
 from minikafka.core.records.compressors import Codec, decompress
 

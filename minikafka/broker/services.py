@@ -18,11 +18,11 @@ from minikafka.broker.net.network import Network
 from minikafka.broker.net.turns import CallbackQueue
 from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.core.base.clock import Clock
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, BrokerId
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.wire.message_fields import has_error

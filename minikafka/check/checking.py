@@ -14,8 +14,8 @@ from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.judging.verdict import ApplicationFailed, Drive, Progress, Verdict
 from minikafka.check.judging.verdict_files import write_junit_and_html_reports
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import placeholder_warnings
+from minikafka.core.config.keys import ConfigInput
 
 
 class CheckInterrupted(KeyboardInterrupt):

@@ -26,12 +26,11 @@ Where to find the code
 
     the classes           cluster.py, sync.py, sync_client.py, forwarding.py, internals.py,
                           exposed_methods.py, short_repr.py
-    their arguments       cluster_config.py, initial_topics.py, security_plan.py, security/,
-                          listeners/
+    their arguments       cluster_config.py, initial_topics.py, security/, listeners/
     the brokers           brokers.py, nodes/, standalone.py, runtime/, timing/
-    stored data           stored_folder.py, stored_start.py, stored_notes.py, importing/, snapshots/
+    stored data           stored/, importing/, snapshots/
     changes               admin/, faults/, client/, local_requests.py
-    views and waits       overview.py, views/, replica_logs.py, lost_records.py, losses/, missed/, duplicates/, waits/,
+    views and waits       overview.py, views/, replica_logs.py, losses/, missed/, duplicates/, waits/,
                           tracing/, reports/, polling.py
     beside the brokers    embedded_registry.py, load_balancer.py, services/, open_services.py,
                           lingering.py

@@ -10,8 +10,8 @@ import sys
 import warnings
 from collections.abc import Iterable, Mapping
 
-from minikafka.core.base.config import BROKER_KEYS, ConfigError, format_config_value
-from minikafka.core.base.config_keys import ConfigInput, ConfigWarning
+from minikafka.core.config.keys import ConfigInput, ConfigWarning
+from minikafka.core.config.values import BROKER_KEYS, ConfigError, format_config_value
 from minikafka.system import expand_home
 from minikafka.unpatched.files import os
 
@@ -68,7 +68,7 @@ def config_for_all_brokers(user_config: Mapping[str, ConfigInput]) -> dict[str, 
 def check_config_names(user_config: Mapping[str, object]) -> None:
     """Raise ConfigError for a name that stands for a broker config, and warn of other unknown names."""
     if any(name not in BROKER_KEYS for name in user_config):
-        from minikafka.core.base.config_names import mistaken_configs, unknown_configs_with_suggestions
+        from minikafka.core.config.names import mistaken_configs, unknown_configs_with_suggestions
 
         if mistaken := unknown_configs_with_suggestions(mistaken_configs(user_config)):
             raise ConfigError(
@@ -89,7 +89,7 @@ def resolve_config_providers(user_config: Mapping[str, str]) -> dict[str, str]:
     if not any("${" in text for text in user_config.values()):
         return dict(user_config)
     from minikafka.cluster.security.config_providers import resolve_placeholders
-    from minikafka.core.base.config_names import is_broker_config
+    from minikafka.core.config.names import is_broker_config
 
     return resolve_placeholders(user_config, os.environ, is_broker_config)
 

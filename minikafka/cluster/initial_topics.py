@@ -54,7 +54,7 @@ def topics_missing_from_folder(stored: Overview, topics: Topics) -> Topics:
     Raises:
         ValueError: it has one of them with other settings.
     """
-    from minikafka.cluster.stored_notes import describe_stored_topic_mismatch
+    from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
 
     for name, arguments in topics.items():
         if name in stored.topics and (differs := describe_stored_topic_mismatch(stored, name, **arguments)):

@@ -14,10 +14,9 @@ from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress
 from typing import Any, Protocol, TypeAlias, runtime_checkable
 
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.runtime.timeouts import timeout_on_timers
 from minikafka.core.base.clock import TimeSource
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.words import escape_control_characters
 from minikafka.unpatched import asyncio
 

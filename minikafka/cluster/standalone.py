@@ -24,18 +24,18 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.security.protection_note import ProtectionNote
-from minikafka.cluster.stored_notes import describe_overridden_configs
+from minikafka.cluster.stored.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, format_host_port
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
-from minikafka.core.base.config_authorizer import authorizer_config
-from minikafka.core.base.config_listeners import secured_controller_listener
-from minikafka.core.base.config_unused import has_security_config
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import ZERO_ID, format_base64_uuid
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.config.authorizer import authorizer_config
+from minikafka.core.config.listeners import secured_controller_listener
+from minikafka.core.config.unused import has_security_config
+from minikafka.core.config.values import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.quorum.voters import static_voters

@@ -32,7 +32,7 @@ from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.config.keys import ConfigInput
 from minikafka.faults import Fault
 from minikafka.unpatched.files import os
 

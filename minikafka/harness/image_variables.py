@@ -12,10 +12,10 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from minikafka.core.base.config_listeners import listener_protocols
-from minikafka.core.base.config_own import JAAS_FILE, LIKE_ZOOKEEPER
 from minikafka.core.base.properties import parse_properties
 from minikafka.core.base.text_files import decode_text_file
+from minikafka.core.config.listeners import listener_protocols
+from minikafka.core.config.own import JAAS_FILE, LIKE_ZOOKEEPER
 from minikafka.core.security.sasl.login_modules import PLAIN_MODULE, SCRAM_MODULE, LoginModule
 from minikafka.system import read_limited
 

@@ -16,21 +16,16 @@ The schema registry shares the header checks, which are in `minikafka/broker/net
 The console in `console/` consists of plain HTML, CSS and JavaScript modules. It has no
 framework and no build step, works without internet access, and uses only the public routes.
 
-Start with `routes.py`, which defines a route, and `route_table.py`, which lists all of them.
+Start with `route.py`, which defines a route, and `routes/route_table.py`, which lists all of them.
 Then read `app.py`, which takes a request to its handler, and `feed.py`.
 
 Where to find the code
 ----------------------
 
     the server                server.py, app.py, media.py, fields.py, openapi.py
-    routes and their types    routes.py, route_table.py, structs.py, replica_structs.py
-    state                     views.py, coordinator_queries.py, replica_routes.py, loss_routes.py,
-                              missed_routes.py, duplicate_routes.py, duplicate_causes.py, metrics.py,
-                              summary_routes.py
-    records                   partition_records.py, partition_reader.py, record_search.py,
-                              record_schemas.py, trace_routes.py, write_checks.py
-    changes                   actions.py, admin_routes.py, settings_routes.py
-    faults and waits          broker_fault_routes.py, fault_routes.py, rule_words.py
+    routes and their types    route.py, routes/, structs.py, replica_structs.py
+    state                     coordinator_queries.py, duplicate_causes.py, metrics.py, rule_words.py
+    records                   partition_reader.py, record_schemas.py, write_checks.py
     the event feed            feed.py, cluster_state.py, changes.py, history_events.py, rule_events.py,
                               past_events.py, lag_history.py
 """

@@ -39,7 +39,7 @@ from minikafka.http.changes import Event
 from minikafka.http.feed import EventListener
 from minikafka.http.fields import validate_value
 from minikafka.http.media import CONTENT_TYPES, Media, decode, encode, negotiate_media, parse_content_type
-from minikafka.http.routes import ApiRequest, Route, ServerState, find_route, read_parameters
+from minikafka.http.route import ApiRequest, Route, ServerState, find_route, read_parameters
 
 INDEX = "index.html"
 

@@ -10,7 +10,7 @@ import msgspec
 
 from minikafka.http.fields import Blob
 from minikafka.http.media import CONTENT_TYPES
-from minikafka.http.routes import Route
+from minikafka.http.route import Route
 from minikafka.http.structs import ErrorBody
 from minikafka.version import __version__
 

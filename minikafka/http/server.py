@@ -22,7 +22,7 @@ from minikafka.core.base.addresses import format_host_port, host_for_clients
 if TYPE_CHECKING:
     from minikafka.broker.net.http.connections import ConnectionFactory
     from minikafka.cluster.sync import Cluster
-    from minikafka.http.routes import ServerState
+    from minikafka.http.route import ServerState
 
 __all__ = ["HttpServer"]
 
@@ -189,8 +189,8 @@ class HttpServer:
             from minikafka.broker.net.http.connections import ConnectionFactory
             from minikafka.http.app import App, error_response
             from minikafka.http.feed import EventFeed
-            from minikafka.http.route_table import ROUTES
-            from minikafka.http.routes import ServerState
+            from minikafka.http.route import ServerState
+            from minikafka.http.routes.route_table import ROUTES
 
             self._state = ServerState(self._cluster, EventFeed(self._cluster, self._limits.listeners), ROUTES)
             self._state.feed.start_recording_events()

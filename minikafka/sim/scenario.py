@@ -18,7 +18,7 @@ from typing import Any, cast
 from minikafka import broker
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.config.keys import ConfigInput
 from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.applications.application_watch import ApplicationWatch

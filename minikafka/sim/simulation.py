@@ -27,10 +27,10 @@ from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.conditions import async_predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config import BrokerConfig
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.words import name_controllers
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CrashMode, ElectLeader, FailedStart, Fault, Restart, Stop
 from minikafka.sim.checks import UserCheck, require_model_image

@@ -16,7 +16,7 @@ from operator import index
 from typing import Any, SupportsIndex
 
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.config.keys import ConfigInput
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.runner.assert_rewriting import rules_of_running_pytest
 from minikafka.sim.runner.job import Job, Report

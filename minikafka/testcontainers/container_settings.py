@@ -10,9 +10,9 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.core.base.config import NEWEST_RELEASE
-from minikafka.core.base.config_names import is_broker_config
-from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.config.names import is_broker_config
+from minikafka.core.config.own import JAAS_FILE
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.wire.releases import RELEASES
 from minikafka.harness.image_variables import ImageSettings, parse_container_environment
 

@@ -10,8 +10,8 @@ from contextlib import suppress
 from typing import Protocol
 
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.views.fetched_records import FETCH_VERSION, fetch_request
+from minikafka.core.base.errors import ConnectionLost
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord

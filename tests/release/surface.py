@@ -133,7 +133,7 @@ def pytest_surface() -> Found:
 def openapi() -> dict[str, Any]:
     """Return the OpenAPI document of the HTTP API."""
     from minikafka.http.openapi import describe_api
-    from minikafka.http.route_table import ROUTES
+    from minikafka.http.routes.route_table import ROUTES
 
     return describe_api(ROUTES)
 

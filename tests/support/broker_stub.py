@@ -28,12 +28,12 @@ from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_state import ShareGroupState
 from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
 from minikafka.core.base.addresses import AdvertisedListener
-from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import NEWEST_RELEASE, BrokerConfig
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.controller import Controller
 from minikafka.core.metadata.controller_commands import AllocateProducerIds, BrokerHeartbeat, RegisterBroker

@@ -8,8 +8,8 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, LeaderEpoch, Offset, TopicPartition
+from minikafka.core.config.values import BrokerConfig, LogConfig
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.quorum.machine import QuorumMachine, Timing

@@ -24,7 +24,7 @@ from minikafka.cli.discovery import bootstrap, cluster_lookup, declared_addresse
 from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
-from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.core.base.errors import ConnectionLost
 from minikafka.system import is_alive
 from tests.house.tree import ROOT
 from tests.support.lookup_model import FOLDERS, NEIGHBOUR, SHOP, WORKTREE, Outcome

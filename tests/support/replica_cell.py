@@ -21,10 +21,10 @@ from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory
 from minikafka.broker.replicas.replica_fetcher import FetcherManager, ReplicaFetcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import (

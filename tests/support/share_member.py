@@ -8,8 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.wire.versions import ApiKey
 

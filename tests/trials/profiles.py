@@ -8,8 +8,8 @@ from random import Random
 from typing import Any
 
 from minikafka.cluster.timing.fast_defaults import short_failover_timeouts
-from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.config_own import SHORTCUTS
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.own import SHORTCUTS
 from minikafka.core.replication.selector import RACK_AWARE
 from minikafka.sim import chaos
 from tests.trials.faults.all_kinds import KINDS

@@ -20,9 +20,9 @@ from unittest.mock import patch
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.replicas import log_cleaner
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.keys import ConfigInput
 from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.leadership import all_partitions

@@ -7,10 +7,10 @@ from typing import Any
 
 from minikafka.bench.experiment import ClusterPlan, Experiment
 from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to
-from minikafka.core.base.config import BROKER_KEYS, BrokerConfig, LogConfig, UpdateMode, format_config_value
-from minikafka.core.base.config_brokers import DYNAMIC_KEYS
-from minikafka.core.base.config_names import is_broker_config, nearest_broker_config, nearest_topic_config
-from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
+from minikafka.core.config.brokers import DYNAMIC_KEYS
+from minikafka.core.config.names import is_broker_config, nearest_broker_config, nearest_topic_config
+from minikafka.core.config.topics import TOPIC_KEYS, TOPIC_SYNONYMS
+from minikafka.core.config.values import BROKER_KEYS, BrokerConfig, LogConfig, UpdateMode, format_config_value
 
 
 def check_broker_configs(cluster: ClusterPlan) -> None:

@@ -12,8 +12,7 @@ from aiokafka import TopicPartition as ClientPartition
 from aiokafka.errors import KafkaError as ClientError
 
 from minikafka.bench.matrix.table import CellRun, Column, MatrixTable, Row, format_order_name, parse_order_number
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.engine.hosts import Host

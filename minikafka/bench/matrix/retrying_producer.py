@@ -23,8 +23,7 @@ from random import Random
 from minikafka.bench.matrix.table import format_order_name
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.produce import ProducePartition, ProducePartitionResult, ProduceRequest, ProduceTopic

@@ -9,9 +9,8 @@ from typing import cast
 
 from minikafka.bench.matrix.table import CellRun, Column, MatrixTable, Row
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.views.fetched_records import Isolation
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import Shape
 from minikafka.sim.clients.own_producer import TransactionalProducer

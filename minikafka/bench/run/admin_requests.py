@@ -16,9 +16,9 @@ from minikafka.cluster.client.cluster_connections import RemoteCluster, RemotePa
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import format_config_value
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import format_config_value
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import ElectLeader, Fault, LeaderFault, MoveCoordinator, MoveLeader, Reassign, listed

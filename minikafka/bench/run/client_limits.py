@@ -17,9 +17,9 @@ from minikafka.bench.results import ExperimentRow, Explanation
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.client_obstacles import quotas
+from minikafka.bench.run.hold_ups import Route, RouteStates
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import LoadClient
-from minikafka.bench.run.routes import Route, RouteStates
 
 _WAITED_MIN_S = 1.0
 _SHARE_MIN = 0.5

@@ -22,9 +22,9 @@ from minikafka.cluster.brokers import Brokers, initial_voters
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import broker_faults_of, brokers_of
 from minikafka.cluster.listeners.lent_ports import lend_port
-from minikafka.core.base.config import format_config_value
-from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.base.placeholders import expand_placeholders
+from minikafka.core.config.own import REGISTERS
+from minikafka.core.config.values import format_config_value
 from minikafka.faults import BrokerFault, Fault, Restart
 from minikafka.system import describe_exit_code, join_shell_command
 

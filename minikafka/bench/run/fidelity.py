@@ -13,12 +13,12 @@ from minikafka.bench.results import ExperimentRow, FaultSpan
 from minikafka.bench.run.connectivity import InjectedFault
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.cluster.timing.fast_defaults import configs_needed_by, faster_timing_defaults
-from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
-from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.config_own import SHORTCUTS
-from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.core.base.release_rules import NEWEST_RULES, ReleaseRules
 from minikafka.core.base.words import format_list
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.own import SHORTCUTS
+from minikafka.core.config.unused import configs_without_effect
+from minikafka.core.config.values import NEWEST_RELEASE, BrokerConfig
 from minikafka.core.wire.releases import normalize_kafka_version
 
 _Differences = Iterator[tuple[str, str]]

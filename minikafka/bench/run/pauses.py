@@ -32,10 +32,10 @@ from minikafka.bench.run.client_obstacles import (
     quotas,
 )
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey, coordinator_keys_of
+from minikafka.bench.run.hold_ups import Route, RouteStates
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import LoadClient
 from minikafka.bench.run.obstacles import Obstacle, Rank, during, lasting
-from minikafka.bench.run.routes import Route, RouteStates
 from minikafka.core.base.ids import TopicPartition
 
 _IDLE = {

@@ -49,9 +49,9 @@ from minikafka.bench.run.stories import (
     describe_unused_settings,
 )
 from minikafka.bench.run.undo_log import UndoLog
-from minikafka.core.base.config import format_config_value
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import format_config_value
 from minikafka.system import cpu_wait_seconds_by_thread
 
 if TYPE_CHECKING:

@@ -8,8 +8,8 @@ from minikafka.bench.clients.client_configs import acks_of
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import ExperimentRow, Explanation
 from minikafka.bench.run.availability import Availability
+from minikafka.bench.run.hold_ups import Route, RouteStates
 from minikafka.bench.run.ledger import Ledger
-from minikafka.bench.run.routes import Route, RouteStates
 from minikafka.core.base.words import format_list
 
 

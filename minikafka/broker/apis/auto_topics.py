@@ -15,8 +15,8 @@ from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.broker.forwarding import forward_to_controller
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.wire.shapes import Shape, build_request, build_response, create_topics_entry
 from minikafka.core.wire.versions import SERVED, ApiKey
 

@@ -14,8 +14,8 @@ from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.loggers import change_levels
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.metadata.configs import ConfigRefusal, prevalidate_changes
 from minikafka.core.metadata.controller_commands import AlterConfigs, ConfigOp, ConfigResource, OpType
 from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE, BROKER_RESOURCE

@@ -43,12 +43,12 @@ from minikafka.broker.coordinators.transaction_verification import TransactionUn
 from minikafka.broker.partition import Partition
 from minikafka.broker.pending_acks import PendingAck, await_acks
 from minikafka.broker.purgatory import wait_for
-from minikafka.core.base.config import LogConfig
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.event_reasons import ProducerReason
 from minikafka.core.base.events import WriteNotStored
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
+from minikafka.core.config.values import LogConfig
 from minikafka.core.log.partition_log import AppendInfo
 from minikafka.core.log.producer_state import OutOfOrderSequence
 from minikafka.core.metadata.names import is_internal_topic

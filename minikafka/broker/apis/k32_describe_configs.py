@@ -27,8 +27,8 @@ from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.loggers import levels_by_logger
-from minikafka.core.base.config_keys import ConfigType
 from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
+from minikafka.core.config.keys import ConfigType
 from minikafka.core.metadata.controller_commands import ConfigEntry
 from minikafka.core.metadata.describe import (
     DEFAULT_SOURCE,

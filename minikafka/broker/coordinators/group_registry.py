@@ -14,8 +14,8 @@ from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.ids import BrokerId, Offset, TopicId
+from minikafka.core.config.values import ConfigError
 from minikafka.core.groups.assignable_topics import NO_TOPICS, Topic, Topics
 from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimeouts
 from minikafka.core.metadata.image import GROUP_RESOURCE, TOPIC_RESOURCE, MetadataDelta, MetadataImage, TopicImage

@@ -15,10 +15,10 @@ from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, 
 from minikafka.broker.coordinators.group_observer import GroupObserver
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.records.group_records import (
     GroupRecord,

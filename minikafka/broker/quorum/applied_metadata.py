@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.clock import Clock, Timer
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_TIMESTAMP, Offset
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.core.metadata.metadata_records import decode_record, encode_record

@@ -19,13 +19,13 @@ from minikafka.broker.quorum.quorum_fetcher import QuorumFetcher
 from minikafka.broker.quorum.quorum_sender import QuorumSender
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.clock import Timer
-from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.decisions import REQUESTED, Cause, Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.event_reasons import ControllerReason
 from minikafka.core.base.events import ControllerChanged
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, METADATA_PARTITION, NO_LEADER, BrokerId, Offset
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import BrokerConfig, LogConfig
 from minikafka.core.log.partition_log import LogObserver, PartitionLog
 from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_logs import StoredLogs

@@ -23,11 +23,11 @@ from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.broker.replicas.truncations import Truncations
 from minikafka.core.base.clock import Timer, TimerSource
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.records.batch import Batch
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.core.replication.quota import ReplicationQuota

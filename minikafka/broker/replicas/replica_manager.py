@@ -21,10 +21,10 @@ from minikafka.broker.replicas.replication_throttles import ReplicationThrottles
 from minikafka.broker.replicas.stray_logs import set_aside_stray_logs
 from minikafka.broker.replicas.truncations import Truncations
 from minikafka.core.base.clock import Clock
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset, TopicId, TopicPartition
 from minikafka.core.base.steps import Steps
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.clean_shutdown import LogExtent
 from minikafka.core.log.directory import (
     claim_directory_for_topic,

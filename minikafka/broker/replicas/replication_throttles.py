@@ -7,7 +7,7 @@ follower quotas of QuotaFactory. KIP-73.
 
 from __future__ import annotations
 
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import TOPIC_RESOURCE, MetadataDelta
 from minikafka.core.replication.quota import ReplicationQuota, throttled_partitions

@@ -35,9 +35,9 @@ from minikafka.broker.requests.request_journal import (
 )
 from minikafka.broker.requests.request_parts import topics_named_in
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config import BROKER_KEYS
-from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.config.brokers import DYNAMIC_KEYS
+from minikafka.core.config.values import BROKER_KEYS
 from minikafka.core.wire.codec import RequestHeader, decode_request, decode_response
 from minikafka.core.wire.message_fields import error_codes_in, field_names, replace_fields
 from minikafka.core.wire.primitives import LENGTH_BYTES

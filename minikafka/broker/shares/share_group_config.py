@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from minikafka.core.base.config_groups import resolve_group_config
-from minikafka.core.base.config_keys import ConfigValue
+from minikafka.core.config.groups import resolve_group_config
+from minikafka.core.config.keys import ConfigValue
 from minikafka.core.metadata.image import GROUP_RESOURCE, MetadataImage
 from minikafka.core.shares.share_partition import ShareLimits
 

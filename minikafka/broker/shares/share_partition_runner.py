@@ -18,10 +18,10 @@ from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.dead_letters import DeadLetters
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_config import share_group_config, share_limits
-from minikafka.core.base.config_groups import parse_reset_duration_ms
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import LeaderEpoch, Offset
+from minikafka.core.config.groups import parse_reset_duration_ms
 from minikafka.core.log.timestamps import offset_for_timestamp
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.shares.share_partition import (

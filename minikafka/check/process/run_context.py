@@ -18,8 +18,8 @@ from minikafka.check.process.relay import Relay
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.addresses import parse_host_port
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
+from minikafka.core.config.keys import ConfigInput
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.system import POLL_S, quote_for_shell
 

@@ -26,9 +26,9 @@ _servers_option = option(
 @http_options
 def show_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster's brokers, partitions and groups."""
-    from minikafka.cli.control import running_cluster
+    from minikafka.cli.control.status import print_cluster_status
 
-    return running_cluster.print_cluster_status(url, timeout_s)
+    return print_cluster_status(url, timeout_s)
 
 
 @commands.command("summary")

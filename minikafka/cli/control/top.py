@@ -14,7 +14,7 @@ from typing import Any
 from rich.console import Group, RenderableType
 from rich.live import Live
 
-from minikafka.cli.control.running_cluster import (
+from minikafka.cli.control.cluster_state import (
     Snapshot,
     describe_halts,
     describe_state,

@@ -11,11 +11,11 @@ from minikafka.cli.data.record_writer import NumberedRecord
 from minikafka.cli.data.target import ClusterClients
 from minikafka.cluster.client import write_rules
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST, AdminClient
-from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.producer import RemoteProducer
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.views.fetched_records import fetch_request, records_and_next_offset
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 from minikafka.harness.user_files import InvalidInput

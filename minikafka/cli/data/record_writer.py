@@ -12,11 +12,11 @@ import sys
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 
-from minikafka.cluster.client.errors import ConnectionLost, is_retriable_error
+from minikafka.cluster.client.errors import is_retriable_error
 from minikafka.cluster.client.producer import OutcomeUnknown
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.words import format_count
 
 _BATCH_HEADER_BYTES = 61

@@ -21,9 +21,9 @@ from minikafka.cli.terminal.failures import ClusterUnreachable, translate_errors
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.remote.surveyed_cluster import Agreement
 from minikafka.core.base.addresses import format_host_port
+from minikafka.core.base.errors import ConnectionLost
 from minikafka.system import join_shell_command
 
 if TYPE_CHECKING:

@@ -21,9 +21,9 @@ from minikafka.cli.terminal.output import (
 from minikafka.cli.terminal.text import Harm, harm_if
 from minikafka.cluster.client.admin_client import refuse_protected_topic
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
-from minikafka.cluster.client.errors import ConnectionLost, RequestNotSent
-from minikafka.core.base.config_own import SHORTCUTS
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.client.errors import RequestNotSent
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
+from minikafka.core.config.own import SHORTCUTS
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 

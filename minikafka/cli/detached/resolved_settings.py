@@ -18,8 +18,8 @@ from minikafka.cli.settings.up_options import LOG_DIR_CONFIGS, flags_for_field
 from minikafka.cli.terminal.log_output import parse_log_level
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
-from minikafka.core.base.config_names import is_broker_config
-from minikafka.core.base.config_unused import configs_without_effect
+from minikafka.core.config.names import is_broker_config
+from minikafka.core.config.unused import configs_without_effect
 from minikafka.harness.image_variables import parse_container_environment
 from minikafka.harness.user_files import FILE_BYTES_MAX
 from minikafka.system import expand_home

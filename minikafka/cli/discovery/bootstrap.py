@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.cli.discovery.failover_connections import FailoverCluster
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.core.base.errors import ConnectionLost
 
 if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity

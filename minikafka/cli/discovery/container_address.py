@@ -8,7 +8,7 @@ import psutil
 
 from minikafka.broker.net.listening import is_this_machine
 from minikafka.core.base.addresses import format_host_port, host_for_clients
-from minikafka.core.base.config_listeners import client_listeners
+from minikafka.core.config.listeners import client_listeners
 from minikafka.harness.image_variables import parse_container_environment
 
 

@@ -17,8 +17,8 @@ from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import EVERY_INTERFACE, format_host_port
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_listeners import client_listeners
+from minikafka.core.config.listeners import client_listeners
+from minikafka.core.config.values import ConfigError
 from minikafka.harness.image_variables import parse_container_environment
 
 _LOOPBACK = "127.0.0.1"

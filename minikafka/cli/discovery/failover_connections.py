@@ -18,8 +18,9 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, ConnectionLost, NoResponse, RequestNotSent
+from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, NoResponse, RequestNotSent
 from minikafka.cluster.remote.surveyed_cluster import LOOKUPS, SurveyedCluster
+from minikafka.core.base.errors import ConnectionLost
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 

@@ -36,10 +36,10 @@ from minikafka.cluster.listeners.cluster_listeners import override_listener_addr
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.standalone import Address, StandaloneBroker, StandaloneOptions, StandaloneSecurity
 from minikafka.core.base.addresses import ClientListener, check_host, format_host_port
-from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
-from minikafka.core.base.config_listeners import client_listeners, controller_listener, secured_controller_listener
-from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.base.errors import KafkaError, QuorumDataLost
+from minikafka.core.config.listeners import client_listeners, controller_listener, secured_controller_listener
+from minikafka.core.config.own import REGISTERS
+from minikafka.core.config.values import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.wire.releases import normalize_kafka_version
 from minikafka.system import WAKING_SIGNALS, expand_home, install_signal_handlers

@@ -17,9 +17,9 @@ from minikafka.cli.settings.up_options import BrokerArguments, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.core.base.addresses import format_host_port, host_for_clients
-from minikafka.core.base.config_listeners import client_listeners, controller_listener
-from minikafka.core.base.config_names import unknown_configs_with_suggestions
-from minikafka.core.base.config_unused import configs_without_effect
+from minikafka.core.config.listeners import client_listeners, controller_listener
+from minikafka.core.config.names import unknown_configs_with_suggestions
+from minikafka.core.config.unused import configs_without_effect
 from minikafka.harness.image_variables import ImageSettings, parse_container_environment
 
 COMMAND = "minikafka up"

@@ -25,8 +25,8 @@ from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.cluster.internals import brokers_of, schema_registry_of
 from minikafka.cluster.listeners.cluster_listeners import parse_security_protocol
 from minikafka.core.base.addresses import EVERY_INTERFACE, LISTENER_CONFIGS, format_host_port
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_listeners import client_listeners, has_secured_listener
+from minikafka.core.config.listeners import client_listeners, has_secured_listener
+from minikafka.core.config.values import ConfigError
 
 LISTENER = "CONTAINERS"
 _BRIDGE = "docker0"

@@ -62,7 +62,7 @@ class PrintedLogin:
     def _may_print(self, user: str, password: str) -> bool:
         """Return True for the default password, and for one that is on the command line already."""
         from minikafka.cluster.security.listener_logins import DEFAULT_USERS
-        from minikafka.core.base.config import ConfigError
+        from minikafka.core.config.values import ConfigError
         from minikafka.core.security.sasl.login_modules import parse_login_module
 
         public = [*DEFAULT_USERS.items(), *parse_key_value_pairs("--user", self._typed.get("users", ())).items()]

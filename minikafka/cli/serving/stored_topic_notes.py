@@ -44,7 +44,7 @@ class StoredTopicNotes(Struct, frozen=True):
 
     def report_differences(self, spec: TopicSpec) -> None:
         """Print a note if an existing topic differs from its declaration."""
-        from minikafka.cluster.stored_notes import describe_stored_topic_mismatch
+        from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
 
         name = spec.name
         if self.edited_topics is not None and name not in self.edited_topics:

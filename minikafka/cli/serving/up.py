@@ -39,11 +39,11 @@ from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
-from minikafka.core.base.config import BROKER_KEYS, ConfigError
-from minikafka.core.base.config_keys import ConfigWarning
-from minikafka.core.base.config_names import mistaken_configs
-from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.core.base.words import escape_control_characters, format_count
+from minikafka.core.config.keys import ConfigWarning
+from minikafka.core.config.names import mistaken_configs
+from minikafka.core.config.unused import configs_without_effect
+from minikafka.core.config.values import BROKER_KEYS, ConfigError
 from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
@@ -363,7 +363,7 @@ def _assign_listed_ports(cluster: AsyncCluster, ports: Sequence[int]) -> None:
 
 
 def _warn_about_replaced_listeners(cluster: AsyncCluster, command: str) -> None:
-    from minikafka.core.base.config_listeners import client_listeners
+    from minikafka.core.config.listeners import client_listeners
 
     brokers = brokers_of(cluster)
     kept = [listener.name for listener in brokers.listeners.first]

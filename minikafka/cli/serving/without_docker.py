@@ -27,8 +27,8 @@ from minikafka.core.base.addresses import (
     format_host_port,
     host_for_clients,
 )
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_listeners import client_listeners
+from minikafka.core.config.listeners import client_listeners
+from minikafka.core.config.values import ConfigError
 
 _LOOPBACK = "127.0.0.1"
 

@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import LISTENER_CONFIGS
-from minikafka.core.base.config_listeners import has_secured_listener
-from minikafka.core.base.config_names import unknown_configs_with_suggestions
-from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.core.base.properties import parse_properties, security_lines
 from minikafka.core.base.words import escape_control_characters, shorten_message
+from minikafka.core.config.listeners import has_secured_listener
+from minikafka.core.config.names import unknown_configs_with_suggestions
+from minikafka.core.config.unused import configs_without_effect
 from minikafka.system import expand_home, read_limited
 
 if TYPE_CHECKING:

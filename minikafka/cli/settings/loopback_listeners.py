@@ -15,8 +15,8 @@ from minikafka.broker.net.listening import is_this_machine
 from minikafka.cli.settings.up_options import CONTAINER_VARIABLE
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import EVERY_INTERFACE, format_host_port
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_listeners import client_listeners
+from minikafka.core.config.listeners import client_listeners
+from minikafka.core.config.values import ConfigError
 
 _LOOPBACK = "127.0.0.1"
 _ENTRY = re.compile(r"(?P<name>[^,\s]+)://\[?(?P<host>[^,\[\]]*)\]?:(?P<port>\d+)")

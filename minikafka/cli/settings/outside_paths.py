@@ -10,7 +10,7 @@ from typing import Any
 
 from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.settings.up_options import UpOptions
-from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.config.own import JAAS_FILE
 from minikafka.system import expand_home
 
 _FILE_CONFIGS = ("ssl.keystore.location", "ssl.truststore.location", "sasl.oauthbearer.jwks.endpoint.url", JAAS_FILE)
@@ -69,7 +69,7 @@ def _paths_in_configs(config: Mapping[str, str]) -> Iterator[str]:
     if any("${" in text for text in config.values()):
         from minikafka.cluster.cluster_config import resolve_config_providers
         from minikafka.cluster.security.config_providers import PLACEHOLDER
-        from minikafka.core.base.config import ConfigError
+        from minikafka.core.config.values import ConfigError
 
         for text in config.values():
             for _, path, key in PLACEHOLDER.findall(text):

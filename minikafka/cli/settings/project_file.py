@@ -116,7 +116,7 @@ def _describe_key_outside_of_up(key: str) -> str:
 
 def _describe_unknown_key(key: str, value: object) -> str:
     from minikafka.broker.requests.protocol_names import did_you_mean
-    from minikafka.core.base.config_names import is_broker_config
+    from minikafka.core.config.names import is_broker_config
 
     name, _ = next(_flatten({key: value}))
     if is_broker_config(name):

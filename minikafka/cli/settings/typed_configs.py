@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from minikafka.cli.settings.up_options import LOG_DIR_CONFIGS
-from minikafka.core.base.config import NEWEST_RELEASE
-from minikafka.core.base.config_brokers import DYNAMIC_KEYS
-from minikafka.core.base.config_names import REMOVED_IN, unknown_configs_with_suggestions
 from minikafka.core.base.words import escape_control_characters
+from minikafka.core.config.brokers import DYNAMIC_KEYS
+from minikafka.core.config.names import REMOVED_IN, unknown_configs_with_suggestions
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.wire.releases import normalize_kafka_version
 
 

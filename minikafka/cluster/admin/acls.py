@@ -6,7 +6,7 @@ from minikafka.cluster.admin.controller import send_controller_request, wait_for
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
-from minikafka.core.base.config_authorizer import STANDARD_AUTHORIZER
+from minikafka.core.config.authorizer import STANDARD_AUTHORIZER
 from minikafka.core.wire.versions import ApiKey
 
 _FIELDS = (

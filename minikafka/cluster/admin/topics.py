@@ -16,10 +16,10 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config import format_config_value
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.values import format_config_value
 from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
 
 MOVE_TIMEOUT_S = 60.0

@@ -13,8 +13,8 @@ from functools import partial
 from typing import Any, TypeAlias
 from uuid import UUID
 
-from minikafka.cluster.client.errors import RETRY_S, ConnectionLost, is_retriable_error, raise_for_error_code
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.client.errors import RETRY_S, is_retriable_error, raise_for_error_code
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.wire.shapes import Shape, create_topics_entry, field_or_default, group_entries_by_topic

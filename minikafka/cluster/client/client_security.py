@@ -17,8 +17,8 @@ from minikafka.cluster.client.connection import ClientConnection, ClientLogin, p
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.security.config_providers import resolve_placeholders
 from minikafka.cluster.security.java_options import configs_from_kafka_opts, read_jaas_file
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.config.own import JAAS_FILE
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 from minikafka.core.security.sasl.client_tokens import oauth_client_exchange

@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any, Self
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, build_readable_request
-from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, raise_for_error_code
+from minikafka.cluster.client.errors import Backoff, ConnectionClosed, raise_for_error_code
 from minikafka.cluster.views.fetched_records import FETCH_VERSION, parse_complete_batches
 from minikafka.core.base.addresses import format_host_port, parse_host_port, without_protocol
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
 from minikafka.core.wire.message_fields import replace_fields

@@ -17,7 +17,6 @@ from typing import Any, NamedTuple
 
 from minikafka.cluster.client.errors import (
     ConnectionClosed,
-    ConnectionLost,
     NoResponse,
     RequestNotSent,
     TlsRefused,
@@ -25,7 +24,7 @@ from minikafka.cluster.client.errors import (
 )
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security.tls_failures import explain_tls_failure
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.security.sasl.client_tokens import (
     BrokerWithoutPassword,
     ClientTokens,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
-from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ConnectionLost, ErrorCode, KafkaError
 from minikafka.unpatched import asyncio
 
 if TYPE_CHECKING:
@@ -15,12 +15,6 @@ if TYPE_CHECKING:
 RETRIES = 30
 RETRY_S = 0.1
 _RETRY_S_MAX = 1.0
-
-
-class ConnectionLost(ConnectionError):
-    """The connection failed; the broker may have processed the request."""
-
-    retriable = True
 
 
 class ConnectionClosed(ConnectionLost):

@@ -6,12 +6,12 @@ DIVERGENCE(inter-broker-listener): brokers also replicate over this listener.
 from __future__ import annotations
 
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
-from minikafka.cluster.client.errors import ConnectionLost, TlsRefused
+from minikafka.cluster.client.errors import TlsRefused
 from minikafka.cluster.security.broker_link import LINK_MECHANISM
 from minikafka.cluster.security.cluster_security import ClusterSecurity
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.sasl.login_modules import login_module_class_name
 from minikafka.unpatched import asyncio
 

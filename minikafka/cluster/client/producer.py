@@ -15,17 +15,10 @@ from functools import partial
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders
-from minikafka.cluster.client.errors import (
-    RETRIES,
-    RETRY_S,
-    ConnectionLost,
-    RequestNotSent,
-    is_retriable_error,
-    raise_for_error_code,
-)
+from minikafka.cluster.client.errors import RETRIES, RETRY_S, RequestNotSent, is_retriable_error, raise_for_error_code
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch

@@ -10,8 +10,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.cluster_config import config_for_all_brokers
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
-from minikafka.core.base.config import BrokerConfig, ConfigError, format_config_value
-from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.values import BrokerConfig, ConfigError, format_config_value
 from minikafka.core.wire.releases import RELEASES, normalize_kafka_version
 from minikafka.faults import Restart
 

@@ -13,12 +13,12 @@ from minikafka.cluster.faults.broker_changes import apply_restart_overrides
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.runtime.timeouts import timeout_on_timers
-from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.security.security_plan import SecurityPlan
 from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.keys import ConfigInput
 from minikafka.faults import CrashMode
 
 logger = BrokerLogger(__name__)

@@ -16,8 +16,8 @@ from msgspec.structs import replace
 from minikafka.broker.apis.auto_topics import build_creatable_topic
 from minikafka.cluster.importing.partition_directories import PartitionDirectory
 from minikafka.cluster.importing.stored_topics import StoredTopic, stored_topics
-from minikafka.core.base.config import TOPIC_KEYS, BrokerConfig
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, ProducerId, TopicId, TopicPartition
+from minikafka.core.config.values import TOPIC_KEYS, BrokerConfig
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.storage import MemoryStorage

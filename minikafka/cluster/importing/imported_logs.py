@@ -16,9 +16,9 @@ from minikafka.cluster.importing.segment_files import (
     without_preallocation,
 )
 from minikafka.cluster.importing.stored_topics import StoredTopic
-from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.values import BrokerConfig, LogConfig
 from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.opening import open_segments
 from minikafka.core.log.partition_log import PartitionLog

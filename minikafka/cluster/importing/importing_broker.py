@@ -15,9 +15,9 @@ from minikafka.cluster.importing.imported_logs import abort_open_transactions, l
 from minikafka.cluster.importing.partition_directories import find_partitions
 from minikafka.cluster.importing.segment_files import ImportRefused, refuse_import_on_os_error
 from minikafka.cluster.snapshots.restored_metadata import encode_metadata_snapshot, store_metadata
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId
 from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.clean_shutdown import write_clean_shutdown
 from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.storage import Storage

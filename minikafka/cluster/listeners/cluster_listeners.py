@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.core.base.arguments import require_one_of
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 
 _PORT_MAX = 65_535
 _PROTOCOLS = ("plaintext", "ssl", "sasl_plaintext", "sasl_ssl")
@@ -119,7 +119,7 @@ def resolve_cluster_listeners(
         )
     listeners: tuple[ClientListener, ...] = ()
     if any(name in config.explicit for name in LISTENER_CONFIGS):
-        from minikafka.core.base.config_listeners import client_listeners
+        from minikafka.core.config.listeners import client_listeners
 
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):

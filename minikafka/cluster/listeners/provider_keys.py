@@ -9,9 +9,9 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.text_files import decode_text_file
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.bearer_tokens import SignatureCheck, UnknownKey
 from minikafka.core.security.sasl.login_modules import parse_login_module

@@ -14,10 +14,10 @@ from types import MappingProxyType
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import LENGTH, Connection, FrameHandler, ResponseSlot
 from minikafka.cluster.listeners.provider_keys import KEY_SET, OauthProviderKeys
-from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.base.ids import java_hash
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.seeds import Generator
+from minikafka.core.config.values import BrokerConfig, ConfigError
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.sasl.bearer_tokens import (
     BearerUser,

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Any
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import Connection, FrameHandler, ResponseSlot
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.principal import Principal
 from minikafka.core.base.seeds import Generator
+from minikafka.core.config.values import BrokerConfig, ConfigError
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.sasl_session import SaslSession

@@ -12,6 +12,7 @@ The brokers report their leaders through `LeaderWatch`, and never read anything 
 cannot change what they do. Design note 0040 has the reasons and the special cases.
 
     cluster_losses.py      receives the reports, and lists the losses; start here
+    lost_records.py        the public methods
     partition_losses.py    compares the leaders of one partition
     leaders.py             their order, and what each replica had when they changed
     damage.py              its holes, and the records that wait for a copy

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 from minikafka.core.base.words import format_list
 
 if TYPE_CHECKING:
-    from minikafka.core.base.config import LogConfig
     from minikafka.core.base.event_reasons import LossReason
     from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
+    from minikafka.core.config.values import LogConfig
 
 Harm: TypeAlias = Literal["wiped", "damaged", "unflushed", "killed"]
 Harms: TypeAlias = Mapping["BrokerId", Mapping[Harm, int]]

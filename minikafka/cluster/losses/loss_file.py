@@ -46,7 +46,7 @@ from minikafka.unpatched.files import Path
 
 if TYPE_CHECKING:
     from minikafka.cluster.losses.cluster_losses import ClusterLosses
-    from minikafka.core.base.config import LogConfig
+    from minikafka.core.config.values import LogConfig
 
 logger = BrokerLogger(__name__)
 

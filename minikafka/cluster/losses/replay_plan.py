@@ -17,8 +17,8 @@ from minikafka.core.replication.isr import effective_min_isr
 if TYPE_CHECKING:
     from minikafka.cluster.losses.cluster_losses import ClusterLosses
     from minikafka.cluster.losses.lost_batches import Loss, LostBatch
-    from minikafka.core.base.config import LogConfig
     from minikafka.core.base.steps import Steps
+    from minikafka.core.config.values import LogConfig
     from minikafka.core.metadata.image import MetadataImage
 
 _NO_LIMIT_MS = 2**63 - 1

@@ -31,10 +31,10 @@ from minikafka.core.base.addresses import (
     format_listener_configs,
     host_for_clients,
 )
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import ZERO_ID, BrokerId
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.sockets import socket

@@ -20,9 +20,9 @@ from minikafka.cluster.nodes.data_directory import (
     replace_file_durably,
 )
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
-from minikafka.core.base.config import BROKER_KEYS, ConfigError, format_config_value
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.values import BROKER_KEYS, ConfigError, format_config_value
 from minikafka.unpatched.files import Path
 
 logger = BrokerLogger(__name__)

@@ -8,12 +8,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.remote.remote_catch_up import RemoteCatchUp
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.waits.group_view import Group
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
 from minikafka.cluster.duplicates.duplicate import Duplicate
@@ -61,10 +60,10 @@ from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, records_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import format_config_value
-from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.properties import client_properties_file
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.values import format_config_value
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 

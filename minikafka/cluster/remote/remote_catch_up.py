@@ -14,9 +14,9 @@ from typing import Any
 
 from minikafka.cluster.client.admin_client import LATEST
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
-from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS
-from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey

@@ -7,10 +7,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
-from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.overview import BrokerState, Overview
 from minikafka.cluster.remote.remote_reader import RemoteReader
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.metadata.describe import TOPIC_SOURCE
 from minikafka.core.metadata.image_parts import TOPIC_RESOURCE

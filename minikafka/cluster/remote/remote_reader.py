@@ -7,7 +7,7 @@ from typing import Any, cast
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
-from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.runtime.loop_thread import LoopThread
@@ -18,7 +18,7 @@ from minikafka.cluster.waits.conditions import LeaderState, ReplicaSet
 from minikafka.cluster.waits.group_view import Group, list_groups, read_group, read_groups_of_coordinator
 from minikafka.cluster.waits.log_progress import RecordFinder
 from minikafka.cluster.waits.log_source import LogChunk, ReadableRange
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.shapes import Shape

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security.listener_logins import ListenerLogins
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_authorizer import authorizer_config
+from minikafka.core.config.authorizer import authorizer_config
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.login_modules import LoginModule, login_module_class_name
 

@@ -18,9 +18,9 @@ from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLo
 from minikafka.cluster.security.unenforced_configs import refuse_unenforced_configs, unused_security_configs
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
 from minikafka.core.base.arguments import require_one_of
-from minikafka.core.base.config import NEWEST_RELEASE, ConfigError
-from minikafka.core.base.config_authorizer import authorizer_config
-from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.config.authorizer import authorizer_config
+from minikafka.core.config.own import JAAS_FILE
+from minikafka.core.config.values import NEWEST_RELEASE, ConfigError
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.tls.certificate_names import check_principal_mapping_rules
 from minikafka.unpatched.files import Path

@@ -11,11 +11,11 @@ import re
 from collections.abc import Callable, Mapping
 from functools import partial
 
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.properties import parse_properties
 from minikafka.core.base.regex.java_pattern import JavaPattern
 from minikafka.core.base.regex.machine import RegexError
 from minikafka.core.base.text_files import decode_text_file
+from minikafka.core.config.values import ConfigError
 from minikafka.system import read_limited
 from minikafka.unpatched.files import Path, os
 

@@ -6,9 +6,9 @@ import shlex
 from collections.abc import Mapping
 
 from minikafka.cluster.listeners.provider_keys import file_url_to_path
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
 from minikafka.core.base.text_files import decode_text_file
+from minikafka.core.config.own import ALLOWED_URLS, JAAS_FILE
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.sasl.login_modules import LoginModule, parse_jaas_sections
 from minikafka.system import read_limited
 from minikafka.unpatched.files import Path, os

@@ -16,8 +16,8 @@ from msgspec import Struct
 from minikafka.cluster.listeners.provider_keys import KEY_SET
 from minikafka.cluster.listeners.sasl_listener import jwks_endpoint_url, token_validation_rules
 from minikafka.cluster.security.java_options import read_jaas_file
-from minikafka.core.base.config import ConfigError
-from minikafka.core.base.config_own import JAAS_FILE
+from minikafka.core.config.own import JAAS_FILE
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.sasl.login_modules import (
     OAUTH_MODULE,

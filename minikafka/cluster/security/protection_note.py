@@ -19,7 +19,7 @@ from minikafka.cluster.nodes.data_directory import (
     replace_file_durably,
 )
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
-from minikafka.core.base.config_authorizer import authorizer_config
+from minikafka.core.config.authorizer import authorizer_config
 from minikafka.unpatched.files import Path
 
 if TYPE_CHECKING:

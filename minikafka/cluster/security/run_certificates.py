@@ -16,7 +16,7 @@ from functools import cached_property, lru_cache
 
 from minikafka.broker.net.tls.server_context import temporary_directory
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.system import acquire_shared_folder_lock, release_shared_folder_lock
 from minikafka.unpatched.files import Path, make_private_directory, os, remove_tree
 

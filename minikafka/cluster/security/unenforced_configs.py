@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.config import BROKER_KEYS, ConfigError
-from minikafka.core.base.config_authorizer import AUTHORIZER_KEYS
-from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
-from minikafka.core.base.config_unused import unimplemented_feature_of_config
+from minikafka.core.config.authorizer import AUTHORIZER_KEYS
+from minikafka.core.config.own import ALLOWED_URLS, JAAS_FILE
+from minikafka.core.config.unused import unimplemented_feature_of_config
+from minikafka.core.config.values import BROKER_KEYS, ConfigError
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 
 _PREFIX = "listener.name."

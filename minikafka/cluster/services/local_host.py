@@ -8,7 +8,7 @@ from typing import NoReturn
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
 from minikafka.cluster.security.client_settings import client_settings
-from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.security.security_plan import SecurityPlan
 from minikafka.cluster.services.command_template import ClusterAccess, first_local_listener
 from minikafka.cluster.services.killed_clients import KilledClients
 from minikafka.cluster.services.service_clients import ServiceClients

@@ -10,9 +10,9 @@ from msgspec import Struct
 from minikafka.broker.ledgers import Ledger, Restoration
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
 from minikafka.cluster.nodes.node import Node
-from minikafka.core.base.config import BrokerConfig
-from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.faults import Fault

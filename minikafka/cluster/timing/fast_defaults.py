@@ -9,9 +9,9 @@ from collections.abc import Mapping
 from types import MappingProxyType
 
 from minikafka.core.base.arguments import require_one_of
-from minikafka.core.base.config import BROKER_KEYS, format_config_value
-from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.config_own import HEARTBEAT_SAFEGUARDS, SESSION_GRACE, SHORTCUTS
+from minikafka.core.config.keys import ConfigInput
+from minikafka.core.config.own import HEARTBEAT_SAFEGUARDS, SESSION_GRACE, SHORTCUTS
+from minikafka.core.config.values import BROKER_KEYS, format_config_value
 
 # DIVERGENCE(groups-sooner): Kafka's values, in this order, are 3 s, 5 s, 5 s, 1 s;
 # 3 s, 1 s, 5 s, 5 s; 1 s, 5 s, 5 s; 50 partitions.

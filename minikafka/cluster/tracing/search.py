@@ -13,7 +13,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.duplicates.duplicate_records import index_writes
-from minikafka.cluster.lost_records import describe_unknown
+from minikafka.cluster.losses.lost_records import describe_unknown
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.event_reasons import describe_retention_cause
 from minikafka.core.base.events import RetentionApplied

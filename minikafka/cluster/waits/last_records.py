@@ -6,11 +6,10 @@ from collections.abc import Iterable
 from math import ceil
 
 from minikafka.broker.event_text import describe_merged, join_deletions, merge_events
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.log_source import LogSource, ReadableRange
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.events import Event, RetentionApplied, TopicAdded
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import escape_control_characters

@@ -22,9 +22,11 @@ from minikafka.cluster.waits.conditions import (
     replicas_in_sync_condition,
 )
 from minikafka.core.base.arguments import with_argument_type_checks
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.unpatched import asyncio
 
 if TYPE_CHECKING:
+    from minikafka.cluster.missed.miss_finder import GroupMisses
     from minikafka.cluster.views.partition_state import MaybeNone, Record
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
@@ -85,6 +87,22 @@ class Waits:
                 broker has loaded the cluster's metadata.
         """
         return self.observed.groups(coordinator, members=members)
+
+    def misses_of_existing_group(self, name: str) -> GroupMisses:
+        """Return what a group has missed, including the uncertain ranges.
+
+        Raises:
+            KafkaError: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE.
+            ValueError: it is a share group.
+        """
+        from minikafka.cluster.waits.group_misses import find_misses
+
+        if self.observed.group(name, offsets=False).kind == "share":
+            raise ValueError(f"{name!r} is a share group, which commits no offsets, so its missed records are unknown")
+        misses = find_misses(self._brokers, name)
+        if not misses.is_known:
+            raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, f"there is no group {name!r}")
+        return misses
 
     async def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true.

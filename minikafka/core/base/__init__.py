@@ -1,16 +1,11 @@
-"""The basics of all other folders: ids, error codes, configs, clocks and seeds.
+"""The basics of all other folders: ids, error codes, clocks and seeds.
 
 Where to find the code
 ----------------------
 
-Start with `ids.py`, `errors.py` and `config.py`, which nearly every module imports.
+Start with `ids.py` and `errors.py`, which nearly every module imports.
 
     identities             ids.py, errors.py, principal.py, addresses.py
-    typed configs          config.py, config_keys.py, config_dynamic.py, config_listeners.py,
-                           config_authorizer.py
-    tables of configs      config_brokers.py, config_topics.py, config_groups.py,
-                           config_client_metrics.py, config_own.py, config_unused.py,
-                           config_names.py
     older releases         release_rules.py
     time and chance        clock.py, seeds.py
     work without a loop    decisions.py, deferred.py, steps.py, coroutines.py

@@ -257,6 +257,12 @@ def invalid_config_error(message: str) -> KafkaError:
     return KafkaError(ErrorCode.INVALID_CONFIG, message)
 
 
+class ConnectionLost(ConnectionError):
+    """The connection failed; the broker may have processed the request."""
+
+    retriable = True
+
+
 class BrokerBug(AssertionError):
     """An invariant of minikafka is broken. Never catch it to continue."""
 

@@ -13,9 +13,9 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import chain, islice, takewhile
 
-from minikafka.core.base.config import LogConfig
 from minikafka.core.base.ids import LeaderEpoch, Offset
 from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.values import LogConfig
 from minikafka.core.log.damage.holes import (
     Hole,
     clip_holes_to_log_range,

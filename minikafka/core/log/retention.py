@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from minikafka.core.base.config import LogConfig
 from minikafka.core.base.ids import Offset
+from minikafka.core.config.values import LogConfig
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.segment import Segment
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from minikafka.core.base.config import BROKER_KEYS, BrokerConfig, ConfigError, ConfigType, UpdateMode
-from minikafka.core.base.config_brokers import DYNAMIC_KEYS
-from minikafka.core.base.config_dynamic import check_reconfiguration
 from minikafka.core.base.errors import invalid_config_error, invalid_request_error
 from minikafka.core.base.ids import BrokerId
+from minikafka.core.config.brokers import DYNAMIC_KEYS
+from minikafka.core.config.dynamic import check_reconfiguration
+from minikafka.core.config.values import BROKER_KEYS, BrokerConfig, ConfigError, ConfigType, UpdateMode
 from minikafka.core.metadata.controller_commands import ConfigOp, ConfigResource, OpType
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE

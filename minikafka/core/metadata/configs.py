@@ -11,12 +11,12 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from minikafka.core.base.config import BROKER_KEYS, TOPIC_KEYS, BrokerConfig, ConfigError, ConfigType, LogConfig
-from minikafka.core.base.config_groups import check_group_config
-from minikafka.core.base.config_topics import topic_config_keys
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config_error, invalid_request_error
 from minikafka.core.base.ids import BrokerId
+from minikafka.core.config.groups import check_group_config
+from minikafka.core.config.topics import topic_config_keys
+from minikafka.core.config.values import BROKER_KEYS, TOPIC_KEYS, BrokerConfig, ConfigError, ConfigType, LogConfig
 from minikafka.core.metadata.controller_commands import AlterConfigs, ConfigOp, ConfigResource, OpType, ResourceResult
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import (
@@ -202,11 +202,11 @@ def _check_config_values(image: MetadataImage, resource: ConfigResource, new_con
 
 def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
     """Raise KafkaError or ConfigError unless these configs are valid for a subscription."""
-    from minikafka.core.base import config_client_metrics  # few clusters need it
+    from minikafka.core.config.client_metrics import ClientMetricsError, check_client_metrics_config
 
     try:
-        config_client_metrics.check_client_metrics_config(name, new_configs)
-    except config_client_metrics.ClientMetricsError as error:
+        check_client_metrics_config(name, new_configs)
+    except ClientMetricsError as error:
         raise invalid_request_error(str(error)) from error
 
 

@@ -26,11 +26,11 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.decisions import Cause, Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, ZERO_ID, BrokerId, Offset
 from minikafka.core.base.seeds import Generator, Seeds, random_id
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata import alter_partition, configs, elections
 from minikafka.core.metadata.alter_partition import check_broker_epoch
 from minikafka.core.metadata.configs import partition_changes_for_configs

@@ -14,10 +14,10 @@ from collections.abc import Callable, Collection, Iterable
 from msgspec import Struct
 from msgspec.structs import astuple, replace
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.metadata.metadata_records import DelegationTokenRemoved, DelegationTokenSet, MetadataRecord

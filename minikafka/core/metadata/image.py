@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING
 from msgspec import Struct, field
 from msgspec.structs import replace
 
-from minikafka.core.base.config import BROKER_KEYS, BrokerConfig, LogConfig
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
+from minikafka.core.config.values import BROKER_KEYS, BrokerConfig, LogConfig
 from minikafka.core.metadata.image_builder import ImageBuilder
 from minikafka.core.metadata.image_parts import (
     BROKER_RESOURCE,

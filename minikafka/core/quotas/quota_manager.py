@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 
 from msgspec import Struct
 
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.quotas.client_quota import BucketQuota, RateQuota
 from minikafka.core.quotas.quota_rate import QuotaWindow

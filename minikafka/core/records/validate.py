@@ -14,9 +14,9 @@ from operator import itemgetter
 
 from msgspec import Struct
 
-from minikafka.core.base.config import LogConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
+from minikafka.core.config.values import LogConfig
 from minikafka.core.records.batch import (
     ATTRIBUTES_POSITION,
     CODEC_MASK,

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.config.values import ConfigError
 from minikafka.core.replication.leader import PartitionLeader
 
 RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector"

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.core.base.config import BROKER_KEYS, ConfigError
-from minikafka.core.base.config_keys import ConfigValue
+from minikafka.core.config.keys import ConfigValue
+from minikafka.core.config.values import BROKER_KEYS, ConfigError
 
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")
 """The SASL mechanisms that minikafka has."""

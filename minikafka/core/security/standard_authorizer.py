@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
 
-from minikafka.core.base.config_authorizer import AuthorizerConfig, authorizer_config
 from minikafka.core.base.principal import Principal
+from minikafka.core.config.authorizer import AuthorizerConfig, authorizer_config
 from minikafka.core.security.acl import EVERYONE, WILDCARD, Acl, AclIndex, PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.host_patterns import format_address_like_java, host_matches

@@ -14,7 +14,7 @@ from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_ID
 
 if TYPE_CHECKING:
-    from minikafka.core.base.config import BrokerConfig
+    from minikafka.core.config.values import BrokerConfig
 
 
 class ProducerIdentity(NamedTuple):

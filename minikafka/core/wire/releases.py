@@ -16,8 +16,8 @@ from functools import cache
 
 from msgspec import Struct
 
-from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.words import format_list
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 # Lowest and highest listed version of each API.

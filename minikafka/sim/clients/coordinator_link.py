@@ -11,8 +11,8 @@ from typing import Any
 
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.client.errors import raise_for_error_code
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 

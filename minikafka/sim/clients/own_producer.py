@@ -12,8 +12,8 @@ from random import Random
 from typing import Any, NamedTuple
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders, parse_bootstrap_servers
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.client.errors import Backoff, raise_for_error_code
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord

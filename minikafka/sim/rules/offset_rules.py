@@ -13,9 +13,9 @@ from typing import Any
 from msgspec.structs import replace
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, TopicPartition
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.groups.records.group_records import TOPIC_ID_RELEASE, CommittedOffset
 from minikafka.core.wire.primitives import FrameError, read_legacy_count, read_legacy_string
 from minikafka.core.wire.shapes import field_or_default

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.core.base.config_brokers import BROKER_KEYS
-from minikafka.core.base.config_groups import GROUP_KEYS
-from minikafka.core.base.config_keys import ConfigKey, UpdateMode
-from minikafka.core.base.config_topics import TOPIC_KEYS
+from minikafka.core.config.brokers import BROKER_KEYS
+from minikafka.core.config.groups import GROUP_KEYS
+from minikafka.core.config.keys import ConfigKey, UpdateMode
+from minikafka.core.config.topics import TOPIC_KEYS
 from tests.conformance.case import Script, case
 
 LEGACY, ALTER, DESCRIBE, LIST, UNREGISTER = 33, 44, 32, 74, 94

@@ -23,7 +23,7 @@ from msgspec.structs import fields
 from minikafka import Cluster, KafkaError
 from minikafka.cli import main
 from minikafka.cli.commands import faults
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from tests.judges.queries.account import END
 from tests.support.commands import subcommands, walk_commands
 from tests.support.patience import PATIENCE_S

@@ -20,7 +20,7 @@ from minikafka.cluster.polling import cancel_and_wait
 from minikafka.cluster.views.fetched_records import fetch_request
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from tests.support.http_api import serving
 from tests.support.patience import PATIENCE_S
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka import AsyncCluster, Cluster, sim
-from minikafka.core.base.config import BROKER_KEYS, BrokerConfig, ConfigError
+from minikafka.core.config.values import BROKER_KEYS, BrokerConfig, ConfigError
 from minikafka.core.groups.state.group_limits import GroupLimits
 from tests.support.processes import free_ports
 

@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.http.fields import validate_value
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from tests.support.http_api import Answer, Api, api_of, serving
 
 RECORDS = "/v1/topics/orders/partitions/0/records"

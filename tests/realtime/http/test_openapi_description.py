@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 
 from minikafka.http.fields import validate_value
 from minikafka.http.openapi import describe_api
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from tests.support.http_api import Answer, Api, serving
 
 DOCUMENT = describe_api(ROUTES)

@@ -9,7 +9,7 @@ import pytest
 from minikafka import ErrorCode, KafkaError
 from minikafka.broker.requests.request_journal import ENTRIES_MAX
 from minikafka.http.fields import validate_value
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from tests.support.http_api import Answer, serving
 
 

@@ -283,7 +283,7 @@ async def test_bug_in_a_handler_is_500_and_reported_to_the_loop(monkeypatch: pyt
         def broken(*_: object) -> None:
             raise ZeroDivisionError("a secret")
 
-        monkeypatch.setattr("minikafka.http.views.partition_states_with_log_sizes", broken)
+        monkeypatch.setattr("minikafka.http.routes.views.partition_states_with_log_sizes", broken)
         answer = await api.get("/metrics")
         assert answer.error == (500, "UNKNOWN_SERVER_ERROR")
         assert b"secret" not in answer.body

@@ -12,8 +12,9 @@ import pytest
 
 from minikafka import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.http import partition_reader, record_search
+from minikafka.http import partition_reader
 from minikafka.http.fields import validate_value
+from minikafka.http.routes import record_search
 from minikafka.http.structs import FoundBody
 from tests.support.http_api import Api, serving
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from minikafka.http.actions import SNAPSHOTS_MAX
+from minikafka.http.routes.actions import SNAPSHOTS_MAX
 from tests.support.http_api import serving
 from tests.support.patience import PATIENCE_S
 

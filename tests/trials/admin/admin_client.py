@@ -15,12 +15,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.views.fetched_records import parse_complete_batches, without_aborted
-from minikafka.core.base.config import NEWEST_RELEASE
-from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import build_batch

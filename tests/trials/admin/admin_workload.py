@@ -7,8 +7,7 @@ from itertools import count, cycle
 from random import Random
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import BrokerBug, KafkaError
+from minikafka.core.base.errors import BrokerBug, ConnectionLost, KafkaError
 from tests.trials.admin.admin_client import Admin, ConfirmedChange
 from tests.trials.admin.cluster_scenarios import CLUSTER_SCENARIOS
 from tests.trials.admin.group_scenarios import GROUP_SCENARIOS

@@ -6,8 +6,7 @@ from functools import partial
 from typing import Any
 
 from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.errors import ConnectionLost, ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE, TOPIC_RESOURCE
 from minikafka.core.records.compressors import Codec

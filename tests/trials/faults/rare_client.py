@@ -11,10 +11,9 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.keys import ConfigInput
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey

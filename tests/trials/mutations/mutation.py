@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import partial, wraps
 from typing import Any, Literal, TypeAlias
 
-from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.config.keys import ConfigInput
 
 Patch: TypeAlias = tuple[Any, str, Any]
 """A class or a module, the name of its attribute, and the attribute's replacement during a run.

@@ -9,7 +9,7 @@ from unittest.mock import patch
 from msgspec.structs import replace
 
 from minikafka.broker.quorum.applied_metadata import AppliedMetadata, SnapshotKeeper
-from minikafka.core.base.config_keys import ConfigInput
+from minikafka.core.config.keys import ConfigInput
 from minikafka.core.metadata import snapshot
 from minikafka.core.quorum import commit, election, machine
 from minikafka.core.quorum.commit import CommitTracker, majority_end_offset

@@ -17,10 +17,10 @@ from random import Random
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders, parse_bootstrap_servers
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
+from minikafka.cluster.client.errors import Backoff, raise_for_error_code
 from minikafka.cluster.views.fetched_records import fetch_request, records_and_next_offset
 from minikafka.cluster.views.partition_state import Record
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition, format_base64_uuid
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.wire.shapes import group_entries_by_topic

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
-from minikafka.cluster.client.errors import Backoff, ConnectionLost
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.client.errors import Backoff
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, CoordinatorLink

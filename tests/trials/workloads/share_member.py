@@ -15,8 +15,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.cluster.client.errors import Backoff, raise_for_error_code
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.groups.group_commands import LEAVE_EPOCH
 from minikafka.core.metadata.image import GROUP_RESOURCE

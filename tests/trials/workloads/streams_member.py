@@ -13,8 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.groups.records.streams_group_records import TargetTasks, TaskId, partitions_by_subtopology

@@ -18,9 +18,8 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.polling import cancel_and_wait
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.transactions.metadata import V2

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from random import Random
 
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
-from minikafka.core.base.errors import KafkaError
+from minikafka.cluster.client.errors import Backoff, raise_for_error_code
+from minikafka.core.base.errors import ConnectionLost, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey

@@ -7,10 +7,9 @@ from collections.abc import Callable
 
 import pytest
 
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.polling import ChangeNotifier, PollThrottle, add_blocked_loop_hint
 from minikafka.cluster.waits.conditions import predicate_condition
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 
 
 def unused() -> str:

@@ -11,7 +11,7 @@ import pytest
 from minikafka import Cluster, faults, sim
 from minikafka.cli import main
 from minikafka.core.wire.versions import ApiKey
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from minikafka.sim.engine.sim_network import SimNetwork
 from minikafka.sim.simulation import BrokerHost
 from tests.conformance.raw_client import RawClient

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.broker.net.http.errors import HttpError
 from minikafka.http.fields import Blob, parse_url_parameter, validate_value
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 from minikafka.http.structs import AdvanceBody, Count, Fields, Name, NewRecordsBody, NewTopicBody
 
 FETCH = next(each.parameters for each in ROUTES if each.name == "fetch")

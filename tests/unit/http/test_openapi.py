@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.http.openapi import describe_api, possible_statuses
-from minikafka.http.route_table import ROUTES
+from minikafka.http.routes.route_table import ROUTES
 
 DOCUMENT = describe_api(ROUTES)
 

@@ -9,7 +9,7 @@ from urllib.request import urlopen
 import pytest
 from aiokafka import AIOKafkaProducer
 
-from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.testcontainers import KafkaContainer, RedpandaContainer
 from minikafka.testcontainers.container_settings import kafka_release_of_image, parse_exported_variables
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from minikafka.sim import chaos
 from tests.trials.mutations.mutation import Mutation
 from tests.trials.profiles import PROFILES, add_random_consumer_groups, draw_fault_kinds, draw_trial_setup

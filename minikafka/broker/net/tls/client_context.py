@@ -6,7 +6,7 @@ import ssl
 
 from minikafka.broker.net.tls.keystores import read_keystore, read_truststore
 from minikafka.broker.net.tls.server_context import limit_tls_versions, load_key, load_trusted_certificates
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.unpatched.tls import SSLContext
 

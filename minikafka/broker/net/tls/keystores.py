@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.text_files import decode_text_file
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.extra import require_cryptography
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.tls.pem_blocks import pem_blocks

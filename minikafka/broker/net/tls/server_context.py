@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from minikafka.broker.net.tls.keystores import KeyStore, read_keystore, read_truststore
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.unpatched.files import make_private_directory, remove_tree
 from minikafka.unpatched.tls import SSLContext

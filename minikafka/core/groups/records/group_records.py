@@ -15,7 +15,6 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 
-from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import (
     NO_LEADER_EPOCH,
@@ -27,6 +26,7 @@ from minikafka.core.base.ids import (
     TopicId,
     uuid_from_bytes,
 )
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.groups.records.consumer_group_records import CONSUMER_FORMATS, ConsumerRecord
 from minikafka.core.groups.records.share_group_records import SHARE_FORMATS, ShareGroupRecord
 from minikafka.core.groups.records.streams_group_records import STREAMS_FORMATS, StreamsRecord

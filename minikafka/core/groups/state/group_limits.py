@@ -7,9 +7,9 @@ from functools import lru_cache
 
 from msgspec import Struct
 
-from minikafka.core.base.config import BrokerConfig, ConfigError
-from minikafka.core.base.config_groups import resolve_group_config
-from minikafka.core.base.config_keys import ConfigValue
+from minikafka.core.config.groups import resolve_group_config
+from minikafka.core.config.keys import ConfigValue
+from minikafka.core.config.values import BrokerConfig, ConfigError
 
 _CACHED_COUNT = 32
 _PACKAGE = "org.apache.kafka.coordinator.group.assignor."

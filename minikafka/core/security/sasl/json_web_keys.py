@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.extra import require_jwt
 from minikafka.core.security.sasl.bearer_tokens import SignatureCheck, TokenRejected, UnknownKey, decode_base64url
 

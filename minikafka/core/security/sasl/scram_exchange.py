@@ -12,9 +12,9 @@ from types import MappingProxyType
 
 from msgspec import Struct
 
-from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.principal import ScramCredential
 from minikafka.core.base.seeds import Generator
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.security.sasl.exchange import AuthenticationRefused, InvalidCredentials, SaslExchange
 
 SCRAM_MECHANISMS: Mapping[str, int] = MappingProxyType({"SCRAM-SHA-256": 1, "SCRAM-SHA-512": 2})

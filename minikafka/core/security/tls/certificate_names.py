@@ -11,9 +11,9 @@ from functools import lru_cache
 
 from msgspec import Struct
 
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.regex.java_pattern import JavaPattern
 from minikafka.core.base.regex.machine import RegexError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.extra import require_cryptography
 
 _RULE = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(?:.*?)"

@@ -11,7 +11,7 @@ from base64 import b64decode, b64encode
 
 from msgspec import Struct
 
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 
 _BOUNDARY = re.compile(r"-(BEGIN|END)\s+([A-Z0-9][A-Z0-9\s]{0,60}+)-")
 _HEADERS = re.compile(r"\s*Proc-Type:\s*4,ENCRYPTED\s*DEK-Info:\s*([\w-]+,[0-9A-Fa-f]+)")

@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster, ErrorCode, FaultRule, KafkaError
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.core.base.errors import ConnectionLost
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
 from minikafka.core.wire.shapes import Shape, to_ms

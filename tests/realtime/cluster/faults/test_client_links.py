@@ -12,8 +12,8 @@ import pytest
 from minikafka import AsyncCluster
 from minikafka.broker.net.client_link import HELD_BYTES_MAX
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.internals import brokers_of
+from minikafka.core.base.errors import ConnectionLost
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic

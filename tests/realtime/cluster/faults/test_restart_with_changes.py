@@ -11,7 +11,7 @@ from confluent_kafka import Producer
 
 from minikafka import Cluster, faults, sim
 from minikafka.cli import main
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.wire.versions import ApiKey
 from tests.support.both_worlds import in_both, producing
 from tests.support.http_api import serving

@@ -6,8 +6,7 @@ from random import Random
 
 import pytest
 
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.sim.clients.own_producer import TransactionalProducer

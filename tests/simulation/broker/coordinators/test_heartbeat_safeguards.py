@@ -12,8 +12,8 @@ import pytest
 
 from minikafka import sim
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
-from minikafka.core.base.config_own import HEARTBEAT_SAFEGUARDS
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.config.own import HEARTBEAT_SAFEGUARDS
 from minikafka.core.groups.consumer.consumer_heartbeat import UNCONFIRMED_LEAVE_DELAY_MS
 
 TOPICS = {"orders": 2}

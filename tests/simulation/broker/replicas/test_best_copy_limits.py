@@ -6,7 +6,7 @@ Broker 1 is the only voter and has no replica of `t`, so the others can stop in 
 import pytest
 
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.stored_start import wait_for_replicas
+from minikafka.cluster.stored.stored_start import wait_for_replicas
 from minikafka.core.base.errors import ErrorCode
 from tests.simulation.broker.replicas.test_best_copy import (
     _processes_with_files,  # noqa: F401 - an autouse fixture

@@ -22,8 +22,8 @@ METADATA = "__cluster_metadata-0/"
 FOLLOWED = {
     "broker/replicas/log_repair.py": 1,
     "broker/replicas/best_copy.py": 1,
-    "cluster/nodes/directory_scan.py": 2,  # in tests/realtime/cluster/nodes/test_starts_from_files.py
-    "cluster/stored_start.py": 1,  # in tests/realtime/cluster/nodes/test_starts_from_files.py
+    "cluster/nodes/directory_scan.py": 2,  # in tests/realtime/cluster/stored/test_starts_from_files.py
+    "cluster/stored/stored_start.py": 1,  # in tests/realtime/cluster/stored/test_starts_from_files.py
     "cluster/standalone.py": 1,  # in test_best_copy.py
     "cli/serving/broker_command.py": 1,  # in tests/realtime/cli/serving/test_broker_processes.py
     "cli/settings/project_file.py": 1,  # moves a key within minikafka.toml, and no file

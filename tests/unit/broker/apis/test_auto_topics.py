@@ -9,7 +9,7 @@ import pytest
 from minikafka.broker.apis.auto_topics import build_creatable_topic, create_missing_topics
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from tests.support.broker_stub import BrokerStub
 
 

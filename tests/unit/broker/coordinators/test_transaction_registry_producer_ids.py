@@ -11,9 +11,9 @@ import pytest
 
 from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
 from minikafka.broker.purgatory import Purgatory
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
 from tests.support.manual_clock import ManualClock

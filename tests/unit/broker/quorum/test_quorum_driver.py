@@ -17,12 +17,12 @@ from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_mach
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, build_quorum_response
 from minikafka.broker.services import BrokerServices, MetadataView
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, ZERO_ID
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.controller_commands import BrokerHeartbeat, RegisterBroker
 from minikafka.core.metadata.image import MetadataImage

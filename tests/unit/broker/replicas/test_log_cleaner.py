@@ -10,7 +10,7 @@ import pytest
 
 from minikafka.broker.replicas import log_cleaner
 from minikafka.broker.replicas.log_cleaner import LogCleaner
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.core.metadata.metadata_records import ConfigChanged
 from tests.support.builders import producer_batch

@@ -9,10 +9,10 @@ import pytest
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopicResponse
 from tests.support.builders import append, follower_batch, open_log

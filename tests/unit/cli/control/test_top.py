@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from minikafka.cli.control.running_cluster import Snapshot
+from minikafka.cli.control.cluster_state import Snapshot
 from minikafka.cli.control.top import lay_out_dashboard
 
 CLUSTER = {

@@ -9,7 +9,7 @@ import pytest
 from minikafka.cli.serving import without_docker
 from minikafka.cli.serving.without_docker import rewrite_listeners_for_localhost
 from minikafka.cli.settings.up_options import UpOptions
-from minikafka.core.base.config_listeners import client_listeners
+from minikafka.core.config.listeners import client_listeners
 
 
 def test_advertised_port_setting_does_not_change_the_listening_port() -> None:

@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from minikafka.cluster.client.client_security import ClientSecurity
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from tests.support.tls_files import TlsFiles
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule"

@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.core.base.errors import ConnectionLost
 
 pytestmark = pytest.mark.realtime
 

@@ -7,7 +7,7 @@ import pytest
 from minikafka import Cluster
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners, resolve_cluster_listeners
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 
 LISTENERS = {"listeners": "PLAINTEXT://10.0.0.1:9092"}
 ADVERTISED = {"advertised.listeners": "PLAINTEXT://proxy:19092"}

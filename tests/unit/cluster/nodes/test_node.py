@@ -11,8 +11,8 @@ from minikafka.cluster.nodes.hosting import BrokerEnvironment
 from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.quorum.voters import static_voters
 from tests.support.patience import PATIENCE_S

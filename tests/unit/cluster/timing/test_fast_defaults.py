@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults, short_failover_timeouts
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 
 
 def test_setting_the_broker_heartbeat_interval_disables_the_shortened_session_timeout_default() -> None:

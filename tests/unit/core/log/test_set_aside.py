@@ -6,8 +6,8 @@ from contextlib import closing
 import pytest
 
 from minikafka.cluster.nodes.file_storage import FileStorage
-from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import BrokerConfig, LogConfig
 from minikafka.core.log import set_aside
 from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.log.directory import claim_directory_for_topic

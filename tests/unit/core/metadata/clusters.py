@@ -5,10 +5,10 @@ from __future__ import annotations
 import uuid
 from collections.abc import Mapping
 
-from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
+from minikafka.core.config.values import NEWEST_RELEASE, BrokerConfig
 from minikafka.core.metadata.controller import Controller
 from minikafka.core.metadata.controller_commands import (
     BrokerHeartbeat,

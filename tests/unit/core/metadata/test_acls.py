@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import BrokerBug, ErrorCode
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.acls import create_acls, delete_acls, describe_acls
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import AclCreated, AclRemoved

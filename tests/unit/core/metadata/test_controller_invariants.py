@@ -8,9 +8,9 @@ from random import Random
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import NO_LEADER
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.controller_commands import AlterPartition, IsrChange
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage

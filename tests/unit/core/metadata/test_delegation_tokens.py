@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.delegation_tokens import (
     NewToken,
     create_token,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
-from minikafka.core.base.config import BrokerConfig, ConfigType
+from minikafka.core.config.values import BrokerConfig, ConfigType
 from minikafka.core.metadata.controller_commands import ConfigEntry, ConfigSynonym
 from minikafka.core.metadata.describe import (
     describe_broker_configs,

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
     ConfigOp,

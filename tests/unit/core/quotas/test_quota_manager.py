@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.quotas.client_quota import RateQuota
 from minikafka.core.quotas.quota_manager import ClientRate, QuotaManager

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.replication.selector import RACK_AWARE, preferred_read_replica, validate_replica_selector_class
 from tests.unit.core.replication.test_leader import fetched, leader_of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.wire.releases import RELEASES, get_release, normalize_kafka_version
 from minikafka.core.wire.versions import SERVED, ApiKey
 

@@ -10,8 +10,8 @@ from uuid import UUID
 import pytest
 from msgspec import structs
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_LEADER
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image import MetadataImage

@@ -5,10 +5,10 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any, cast
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.groups.group_commands import CommitOffsets, Heartbeat, LeavingMember, OffsetToCommit
 from minikafka.core.groups.records.group_records import CommittedOffset, OffsetCommitted
 from minikafka.core.groups.state.classic_group import GroupState

@@ -6,8 +6,8 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import BrokerImage, MetadataDelta, PartitionImage, TopicImage
 from minikafka.core.metadata.metadata_records import PartitionChanged

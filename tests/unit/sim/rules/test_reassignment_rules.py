@@ -8,8 +8,8 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage, TopicImage
 from minikafka.core.records.batch import assign_offset_and_epoch

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.core.base.config import BrokerConfig
+from minikafka.core.config.values import BrokerConfig
 from minikafka.core.quorum import election
 from minikafka.core.replication.follower import PartitionFollower
 from tests.trials.faults.all_kinds import KINDS

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 
 from minikafka.broker.net.tls.keystores import KeyStore, read_keystore, read_truststore
 from minikafka.broker.net.tls.server_context import server_context
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 from tests.support.tls_files import TlsFiles
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.base.config import BrokerConfig, ConfigError
+from minikafka.core.config.values import BrokerConfig, ConfigError
 from minikafka.core.groups.state.group_limits import ConsumerLimits, GroupLimits
 
 

@@ -12,8 +12,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
 from jwt.utils import base64url_encode
 
-from minikafka.core.base.config import ConfigError
 from minikafka.core.base.extras import install_instruction
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.sasl.bearer_tokens import TokenRejected, UnknownKey, decode_base64url
 from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
 

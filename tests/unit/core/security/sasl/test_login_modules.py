@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.sasl.login_modules import LoginModule, parse_jaas_sections, parse_login_module
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.core.base.config import ConfigError
+from minikafka.core.config.values import ConfigError
 from minikafka.core.security.tls.certificate_names import (
     NoMatchingRule,
     apply_principal_mapping_rules,
