@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from tools.release_check.record import current_commit
+lazy from tests.conformance.kafka import KAFKA_VERSION  # pytest loads this plugin before those of other libraries
 
 __all__ = ["CLIENTS", "CoverageResults", "description"]
 
@@ -63,9 +64,6 @@ class CoverageResults:
         """Merge the results into the file, unless the run was interrupted."""
         if exitstatus not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
             return
-        # Imported late: pytest loads this plugin before those of other libraries.
-        from tests.conformance.kafka import KAFKA_VERSION
-
         known = json.loads(FILE.read_text("utf-8")) if FILE.exists() else {"results": {}}
         commit = current_commit()
         kept = known["results"] if known.get("commit") == commit else {}

@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import closing, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec import DecodeError, convert, json
 
@@ -23,10 +23,11 @@ from minikafka.bench.results import ExperimentRow
 from minikafka.bench.virtual_rows import run_virtual_rows
 from minikafka.broker.own_tasks import has_no_application
 from minikafka.harness.child_process import ChildProcess, call_when_stdin_closes
+from minikafka.sim.runner.seed_runner import WorkerFailed
 from minikafka.system import describe_exit_code, install_signal_handlers, interrupting_signals
-
-if TYPE_CHECKING:
-    from minikafka.bench.run.row_run import Progress
+lazy from minikafka.bench.run.row_run import Progress, run_on_sockets
+lazy from minikafka.core.base.errors import KafkaError
+lazy from minikafka.sim.runner.dask_seeds import connect_to_dask
 
 _LINES = json.Decoder(str | list[str] | dict[str, Any])
 # Built at import: msgspec before 0.23 can crash if two threads decode a type for the first time.
@@ -87,9 +88,6 @@ def run_rows_on_dask(
     Raises:
         ExperimentFailed: a row failed, or the Dask cluster.
     """
-    from minikafka.sim.runner.dask_seeds import connect_to_dask
-    from minikafka.sim.runner.seed_runner import WorkerFailed
-
     task = partial(_run_row_on_dask_worker, is_virtual=is_virtual)
     texts = list(map(json.encode, experiments))
     try:
@@ -113,8 +111,6 @@ def _write_json_line(value: object) -> None:
 
 
 async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
-    from minikafka.bench.run.row_run import run_on_sockets
-
     task = asyncio.create_task(run_on_sockets(experiment, _write_json_line))
     loop = asyncio.get_running_loop()
     cancelled = asyncio.Event()
@@ -130,8 +126,6 @@ async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
 
 
 def _main() -> None:
-    from minikafka.core.base.errors import KafkaError
-
     experiment = _EXPERIMENTS.decode(sys.stdin.buffer.readline())
     try:
         has_no_application.set(True)

@@ -18,6 +18,8 @@ from minikafka.bench.results import ExperimentRow
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 from minikafka.sim.runner.worker import OnProgress, report_progress
+lazy from minikafka.bench.run.row_run import run_virtually
+lazy from minikafka.core.base.errors import KafkaError
 
 # Built at import: msgspec before 0.23 can crash if two threads decode a type for the first time.
 _EXPERIMENTS = json.Decoder(Experiment)
@@ -75,9 +77,6 @@ def _describe_failure(report: Report) -> str:
 
 def _run_in_worker(index: int, trace_file: str | None = None, *, experiment: str) -> Report:
     """Run one experiment. The text of the report is its row as JSON, or the reason for its failure."""
-    from minikafka.bench.run.row_run import run_virtually
-    from minikafka.core.base.errors import KafkaError
-
     # The brokers would warn about files and commands that exist only in the simulation.
     logging.getLogger("minikafka").setLevel(logging.CRITICAL)
     try:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.clients.history import ClientHistory
@@ -28,7 +28,7 @@ from minikafka.broker.quorum.applied_metadata import MetadataPublisher
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
 from minikafka.broker.replicas.isr_changes import AlterPartitionManager
 from minikafka.broker.replicas.log_cleaner import LogCleaner
-from minikafka.broker.replicas.replica_fetcher import FetcherManager
+from minikafka.broker.replicas.replica_fetcher import FetcherManager, ReplicaFetcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import ISR_CHANGES, BrokerServices, Channels, MetadataView, Races
 from minikafka.core.base.addresses import AdvertisedListener
@@ -52,20 +52,19 @@ from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from minikafka.unpatched import asyncio
-
-if TYPE_CHECKING:
-    from minikafka.broker.client_telemetry import ClientTelemetry
-    from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
-    from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
-    from minikafka.broker.replicas.log_flusher import LogFlusher
-    from minikafka.broker.replicas.log_repair import LogRepair
-    from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
-    from minikafka.broker.shares.persister import Persister
-    from minikafka.broker.shares.share_group_state import ShareGroupState
-    from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
-    from minikafka.core.quotas.quota_manager import QuotaManager
-    from minikafka.core.security.standard_authorizer import StandardAuthorizer
-    from minikafka.core.transactions.transaction_commands import EndTransaction
+lazy from minikafka.broker.client_telemetry import ClientTelemetry
+lazy from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
+lazy from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
+lazy from minikafka.broker.quorum.token_expiry import schedule_token_expiry
+lazy from minikafka.broker.replicas.log_flusher import LogFlusher
+lazy from minikafka.broker.replicas.log_repair import LogRepair
+lazy from minikafka.broker.shares.persister import Persister
+lazy from minikafka.broker.shares.share_group_state import ShareGroupState
+lazy from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
+lazy from minikafka.core.quotas.quota_manager import QuotaManager
+lazy from minikafka.core.security.acl import AclIndex
+lazy from minikafka.core.security.standard_authorizer import StandardAuthorizer, configured_authorizer
+lazy from minikafka.core.transactions.transaction_commands import EndTransaction
 
 logger = BrokerLogger(__name__)
 
@@ -316,33 +315,24 @@ class Broker:
         """Decides what users may do; None if every user may do everything."""
         if not self.config.explicit.get("authorizer.class.name"):
             return None
-        from minikafka.core.security.acl import AclIndex
-        from minikafka.core.security.standard_authorizer import configured_authorizer
-
         no_acls = AclIndex()
         return configured_authorizer(self.config.explicit, lambda: self.image.acls or no_acls)
 
     @cached_property
     def telemetry(self) -> ClientTelemetry:
         """The metrics that clients push (KIP-714)."""
-        from minikafka.broker.client_telemetry import ClientTelemetry  # few clusters have them
-
         chance = self.services.seeds.new_generator("telemetry")
         return ClientTelemetry(self.node_id, self.config.get_int("telemetry.max.bytes"), chance)
 
     @cached_property
     def flusher(self) -> LogFlusher:
         """Flushes logs after `flush.ms`."""
-        from minikafka.broker.replicas.log_flusher import LogFlusher  # first used after 30 s
-
         first_ms = self.config.get_int("log.initial.task.delay.ms")
         return LogFlusher(self.services, self.replicas, first_ms)
 
     @cached_property
     def log_repair(self) -> LogRepair:
         """Verifies the files of logs, and copies damaged records from other replicas."""
-        from minikafka.broker.replicas.log_repair import LogRepair  # only for stored logs
-
         return LogRepair(self.services, self.replicas, self._storage, self._notify_listeners)
 
     def _on_log_damage(self, damage: DamagedRecords) -> None:
@@ -351,8 +341,6 @@ class Broker:
     @cached_property
     def transaction_verifier(self) -> TransactionVerifier:
         """Asks coordinators whether a transaction includes a partition."""
-        from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
-
         return TransactionVerifier(self.services.channels, self.transactions)
 
     # The modules for share groups are imported when the first share group needs them.
@@ -360,22 +348,16 @@ class Broker:
     @cached_property
     def share_state_persister(self) -> Persister:
         """The client of the share coordinators."""
-        from minikafka.broker.shares.persister import Persister
-
         return Persister(self.services, self.share_state)
 
     @cached_property
     def share_groups(self) -> ShareGroupState:
         """The state of the share groups that this broker coordinates."""
-        from minikafka.broker.shares.share_group_state import ShareGroupState
-
         return ShareGroupState(self.work, self.groups, self.share_state_persister)
 
     @cached_property
     def shares(self) -> SharePartitionRegistry:
         """The share-partitions of the partitions that this broker leads."""
-        from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
-
         return SharePartitionRegistry(self.services, self.replicas, self.share_state_persister)
 
     def on_disconnect(self, connection_id: int) -> None:
@@ -443,9 +425,6 @@ class Broker:
 
     def _apply_quotas(self, image: MetadataImage) -> None:
         if self.quotas is None:
-            # Imported here because few clusters have quotas.
-            from minikafka.core.quotas.quota_manager import QuotaManager
-
             self.quotas = QuotaManager(self.config)
             if self.on_quotas is not None:
                 self.on_quotas()
@@ -492,8 +471,6 @@ class Broker:
         interval_ms = config.producer_id_expiration_check_interval_ms
         self.work.run_periodically("producer expiry", interval_ms, self.cleaner.expire_producers)
         if config.get_text("delegation.token.secret.key") is not None:
-            from minikafka.broker.quorum.token_expiry import schedule_token_expiry  # rarely used
-
             schedule_token_expiry(self.quorum, self.services)
 
     def _run_retention(self) -> None:
@@ -549,8 +526,6 @@ class Broker:
 
     def _make_fetcher(self, leader_id: BrokerId) -> ReplicaFetcher:
         """Return a new replica fetcher with a channel of its own; a cluster without topics has none."""
-        from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
-
         config = self.config
         return ReplicaFetcher(
             self.node_id,

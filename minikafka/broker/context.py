@@ -2,25 +2,28 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
 
 from msgspec import Struct
 
 from minikafka.broker.forwarded_client import ForwardedClient
 from minikafka.core.base.principal import ANONYMOUS, Principal
 from minikafka.core.security.session import OPEN_SESSION, Session
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from minikafka.broker.broker import Broker
-    from minikafka.broker.clients.write import Append, Write
-    from minikafka.broker.shared_rounds import SharedRound
-    from minikafka.core.base.ids import Offset, TopicPartition
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.quotas.quota_manager import QuotaManager
-    from minikafka.core.security.authorization import Operation, ResourceType
-    from minikafka.core.security.standard_authorizer import StandardAuthorizer
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.broker.clients.write import Append, Write
+lazy from minikafka.broker.shared_rounds import SharedRound
+lazy from minikafka.core.base.ids import Offset, TopicPartition
+lazy from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.core.quotas.quota_manager import QuotaManager
+lazy from minikafka.core.security.authorization import (
+    ALL_OPERATIONS,
+    SUPPORTED_OPERATIONS,
+    Operation,
+    ResourceType,
+    authorization_failed_error,
+    operations_to_bit_field,
+)
+lazy from minikafka.core.security.standard_authorizer import StandardAuthorizer
 
 
 class RequestContext(Struct):
@@ -101,8 +104,6 @@ class RequestContext(Struct):
     def require_permission(self, operation: Operation, resource_type: ResourceType, name: str) -> None:
         """Raise KafkaError, with the code for the resource type, if the user may not do this."""
         if not self.is_authorized(operation, resource_type, name):
-            from minikafka.core.security.authorization import authorization_failed_error
-
             raise authorization_failed_error(resource_type)
 
     def is_authorized_for_any_resource(self, operation: Operation, resource_type: ResourceType) -> bool:
@@ -114,8 +115,6 @@ class RequestContext(Struct):
 
     def authorized_operations(self, resource_type: ResourceType, name: str) -> int:
         """Return the bit field of all operations that the user may do (KIP-430)."""
-        from minikafka.core.security.authorization import ALL_OPERATIONS, SUPPORTED_OPERATIONS, operations_to_bit_field
-
         if self.authorizer is None:
             return ALL_OPERATIONS[resource_type]
         supported = SUPPORTED_OPERATIONS[resource_type]

@@ -7,7 +7,7 @@ EnvelopeUtils; KIP-590.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
 from msgspec import msgpack
 
@@ -18,9 +18,7 @@ from minikafka.core.wire.codec import decode_header, decode_request, decode_resp
 from minikafka.core.wire.primitives import LENGTH_BYTES
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import EnvelopeRequest
+lazy from minikafka.core.wire.request_types import EnvelopeRequest
 
 
 class ForwardedRequest(NamedTuple):

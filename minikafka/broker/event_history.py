@@ -10,7 +10,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -19,9 +19,8 @@ from minikafka.core.base.event_reasons import ControllerReason
 from minikafka.core.base.events import ControllerChanged, Event, NodeEvent
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.broker.event_text import describe_merged, merge_events
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 logger = BrokerLogger("minikafka.events")
 
@@ -164,8 +163,6 @@ class EventHistory:
         notable_level = logging.INFO if self.expects_failures and not self.is_quiet else logging.DEBUG
         if not logger.is_enabled_for(notable_level):
             return
-        from minikafka.broker.event_text import describe_merged, merge_events
-
         for merged in merge_events(events):
             level = logging.DEBUG if merged[0].is_routine else notable_level
             if logger.is_enabled_for(level):

@@ -17,6 +17,7 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.message_fields import has_error
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.broker.envelope import unwrap_response, wrap_request
 
 RETRY_TIMEOUT_MS = 60_000
 """How long a request is repeated; a constant in Kafka (BrokerServer), too."""
@@ -94,9 +95,6 @@ async def _send_in_envelope(
     client: ForwardedClient,
 ) -> Any:
     """Send a request in an envelope; return the response, or the envelope's if it has an error."""
-    # Imported here because few clusters have an authorizer.
-    from minikafka.broker.envelope import unwrap_response, wrap_request
-
     envelope = wrap_request(api_key, version, request, client)
     response = await wait_for(send(ApiKey.ENVELOPE, 0, envelope))
     if has_error(response, ErrorCode.NOT_CONTROLLER):

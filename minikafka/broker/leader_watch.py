@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from minikafka.broker.partition import Partition
-    from minikafka.core.base.ids import Offset
-    from minikafka.core.groups.committed_offsets import OffsetTable
+lazy from minikafka.broker.partition import Partition
+lazy from minikafka.core.base.ids import Offset
+lazy from minikafka.core.groups.committed_offsets import OffsetTable
 
 
 class LeaderWatch:

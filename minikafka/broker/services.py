@@ -7,7 +7,7 @@ neighbours that it uses, and never on the whole broker.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from msgspec import Struct, field
 
@@ -26,10 +26,8 @@ from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.wire.message_fields import has_error
-
-if TYPE_CHECKING:
-    from minikafka.core.transactions.marker_queue import PendingMarkers
-    from minikafka.core.wire.versions import ApiKey
+from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.core.transactions.marker_queue import PendingMarkers
 
 FORWARDING = "forward"
 ISR_CHANGES = "isr"

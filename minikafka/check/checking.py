@@ -16,6 +16,8 @@ from minikafka.check.judging.verdict_files import write_junit_and_html_reports
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.placeholders import placeholder_warnings
 from minikafka.core.config.keys import ConfigInput
+lazy from minikafka.check.program_check import ProgramCheck
+lazy from minikafka.check.simulated.application_check import ApplicationCheck
 
 
 class CheckInterrupted(KeyboardInterrupt):
@@ -129,12 +131,8 @@ def run_check_and_write_reports(
     remarks = list(placeholder_warnings(options.program))
     check: ProgramCheck | ApplicationCheck
     if options.program:
-        from minikafka.check.program_check import ProgramCheck
-
         check = ProgramCheck(options, progress, run_coroutine or _run_in_new_loop)
     else:
-        from minikafka.check.simulated.application_check import ApplicationCheck
-
         check = ApplicationCheck(options, progress, run_coroutine or _run_in_new_loop)
 
     def finalize_verdict(verdict: Verdict) -> Verdict:

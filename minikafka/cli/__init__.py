@@ -30,6 +30,7 @@ import sys
 from collections.abc import Sequence
 
 from minikafka.cli.terminal.failures import INTERRUPTED, run_and_report_failures
+lazy from minikafka.cli.command_line import run_command_line
 
 __all__ = ["main"]
 
@@ -49,8 +50,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
         atexit.register(gc.freeze)
     words = list(sys.argv[1:] if arguments is None else arguments)
     try:
-        from minikafka.cli.command_line import run_command_line
-
         return run_and_report_failures(lambda: run_command_line(words))
     except KeyboardInterrupt:
         is_server = words[:1] in (["up"], ["broker"]) and {"-d", "--detach"}.isdisjoint(words)

@@ -7,10 +7,15 @@ from collections.abc import Sequence
 from importlib import import_module
 
 import click
+lazy from click import shell_completion
 
 from minikafka import __version__
 from minikafka.cli.arguments.declaring import CONTEXT_SETTINGS, Group, option
 from minikafka.cli.terminal.failures import UsageFailed
+lazy from minikafka.cli.arguments.first_guesses import hints_for_broker_argument, hints_for_foreign_words
+lazy from minikafka.cli.arguments.help_layout import Overview, format_help
+lazy from minikafka.cli.commands.faults import COMMANDS_BY_TARGET
+lazy from minikafka.cli.terminal.completion import install_completion, show_completion
 
 COMPLETION_VARIABLE = "_MINIKAFKA_COMPLETE"
 """A shell sets this variable when it asks for completions."""
@@ -46,9 +51,6 @@ class _Root(Group):
         return _load_commands(_MODULES.get(cmd_name, "faults")).get_command(ctx, cmd_name)
 
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        from minikafka.cli.arguments.help_layout import Overview, format_help
-        from minikafka.cli.commands.faults import COMMANDS_BY_TARGET
-
         panels = dict.fromkeys(self.list_commands(ctx), _FAULTS)
         panels |= {name: title for title, names in COMMANDS_BY_JOB.items() for name in names}
         formatter.write(format_help(ctx, panels, Overview((_DAILY, _TESTS), {_FAULTS: COMMANDS_BY_TARGET})))
@@ -56,8 +58,6 @@ class _Root(Group):
 
 def _set_up_completion(context: click.Context, flag: click.Parameter, is_given: bool) -> None:
     if is_given and not context.resilient_parsing:
-        from minikafka.cli.terminal.completion import install_completion, show_completion
-
         set_up = install_completion if flag.name == "install_completion" else show_completion
         set_up(context.command, COMPLETION_VARIABLE)
         context.exit()
@@ -99,9 +99,7 @@ def run_command_line(arguments: Sequence[str]) -> int:
         CommandFailed: the command failed.
     """
     if instruction := os.environ.get(COMPLETION_VARIABLE):
-        from click.shell_completion import shell_complete
-
-        return shell_complete(root, {}, "minikafka", COMPLETION_VARIABLE, instruction)
+        return shell_completion.shell_complete(root, {}, "minikafka", COMPLETION_VARIABLE, instruction)
     try:
         # Calling `root` would let click choose the exit codes for Ctrl-C and a closed pipe.
         with root.make_context("minikafka", list(arguments) or ["--help"]) as context:
@@ -116,8 +114,6 @@ def run_command_line(arguments: Sequence[str]) -> int:
 
 def _describe_usage_error(error: click.UsageError, command: str, arguments: Sequence[str]) -> str:
     """Return the problem, with our spelling of what the user may have meant."""
-    from minikafka.cli.arguments.first_guesses import hints_for_broker_argument, hints_for_foreign_words
-
     if isinstance(error, click.BadParameter) and error.param and error.param.name == "broker":
         hints = hints_for_broker_argument(command)
     else:

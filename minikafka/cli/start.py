@@ -7,17 +7,22 @@ from collections.abc import Collection, Mapping
 from contextlib import chdir
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.cli.discovery.project_search import SkipReason, find_project_file, repository_root
 from minikafka.cli.discovery.start_request import StartRequest, format_command_in, format_up_command, input_file_path
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import UsageFailed
+from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
+from minikafka.core.base.words import escape_control_characters
 from minikafka.system import chain_shell_commands, expand_home
-
-if TYPE_CHECKING:
-    from minikafka.cli.serving.up import StartedCluster
+lazy from minikafka.cli.detached.detach import join_project, start_background_cluster
+lazy from minikafka.cli.detached.foreground_project import run_project_in_foreground, serve_with_recorded_token
+lazy from minikafka.cli.serving.up import StartedCluster, run_cluster_until_signal, serve_in_foreground
+lazy from minikafka.cli.serving.up_rescue import advise_rescue
+lazy from minikafka.cli.settings.outside_paths import describe_outside_paths
+lazy from minikafka.cli.settings.project_file import read_declared_options
 
 
 def start_cluster(options: UpOptions, typed_fields: Collection[str]) -> int:
@@ -31,9 +36,6 @@ def start_cluster(options: UpOptions, typed_fields: Collection[str]) -> int:
     path = None if ignores_file else find_project_file(partial(_report_skipped_file, typed))
     if path is None:
         return _start(StartRequest(options, typed=typed))
-    from minikafka.cli.settings.outside_paths import describe_outside_paths
-    from minikafka.cli.settings.project_file import read_declared_options
-
     try:
         declared = read_declared_options(path)
     except ValueError as error:
@@ -42,8 +44,6 @@ def start_cluster(options: UpOptions, typed_fields: Collection[str]) -> int:
     if Path.cwd() != path.parent:
         typed = _with_absolute_paths(typed)
     if typed.get("detach", declared.get("detach")):
-        from minikafka.cli.detached.detach import join_project
-
         join_project(path.parent)
     with chdir(path.parent):
         options = UpOptions(**_override(declared, typed))
@@ -54,28 +54,17 @@ def start_cluster(options: UpOptions, typed_fields: Collection[str]) -> int:
 
 def _start(request: StartRequest) -> int:
     if request.options.detach:
-        from minikafka.cli.detached.detach import start_background_cluster
-
         return start_background_cluster(request)
-    from minikafka.cli.serving.up import run_cluster_until_signal
-    from minikafka.cli.serving.up_rescue import advise_rescue
-
     with advise_rescue(request.options.data, request.typed):
         if not request.options.in_container and (file := find_project_file()):
-            from minikafka.cli.detached.foreground_project import run_project_in_foreground
-
             return run_project_in_foreground(request, file.parent)
         return run_cluster_until_signal(request.options, partial(_serve_without_project_file, request.options))
 
 
 async def _serve_without_project_file(options: UpOptions, started: StartedCluster) -> None:
     if started.token is None or os.environ.get(TOKEN_VARIABLE):
-        from minikafka.cli.serving.up import serve_in_foreground
-
         await serve_in_foreground(started)
     else:
-        from minikafka.cli.detached.foreground_project import serve_with_recorded_token
-
         await serve_with_recorded_token(options, started)
 
 
@@ -94,9 +83,6 @@ def _report_skipped_file(typed: Mapping[str, Any], path: Path, reason: SkipReaso
 
 
 def _print_note(note: str) -> None:
-    from minikafka.cli.terminal.output import print_to_stderr
-    from minikafka.core.base.words import escape_control_characters
-
     print_to_stderr(f"minikafka up: {escape_control_characters(note)}")
 
 

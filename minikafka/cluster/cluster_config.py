@@ -14,6 +14,8 @@ from minikafka.core.config.keys import ConfigInput, ConfigWarning
 from minikafka.core.config.values import BROKER_KEYS, ConfigError, format_config_value
 from minikafka.system import expand_home
 from minikafka.unpatched.files import os
+lazy from minikafka.cluster.security.config_providers import resolve_placeholders
+lazy from minikafka.core.config.names import is_broker_config, mistaken_configs, unknown_configs_with_suggestions
 
 _OF_ONE_BROKER = ("node.id", "broker.id")
 
@@ -68,8 +70,6 @@ def config_for_all_brokers(user_config: Mapping[str, ConfigInput]) -> dict[str, 
 def check_config_names(user_config: Mapping[str, object]) -> None:
     """Raise ConfigError for a name that stands for a broker config, and warn of other unknown names."""
     if any(name not in BROKER_KEYS for name in user_config):
-        from minikafka.core.config.names import mistaken_configs, unknown_configs_with_suggestions
-
         if mistaken := unknown_configs_with_suggestions(mistaken_configs(user_config)):
             raise ConfigError(
                 f"Kafka's brokers would ignore these configs, so correct or remove them: {', '.join(mistaken)}"
@@ -88,9 +88,6 @@ def resolve_config_providers(user_config: Mapping[str, str]) -> dict[str, str]:
     """
     if not any("${" in text for text in user_config.values()):
         return dict(user_config)
-    from minikafka.cluster.security.config_providers import resolve_placeholders
-    from minikafka.core.config.names import is_broker_config
-
     return resolve_placeholders(user_config, os.environ, is_broker_config)
 
 

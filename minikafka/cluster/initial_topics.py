@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any, TypeAlias
 
-if TYPE_CHECKING:
-    from minikafka.cluster.overview import Overview
+lazy from minikafka.cluster.overview import Overview
+lazy from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
 
 TopicsInput: TypeAlias = Sequence[str] | Mapping[str, int | Mapping[str, Any]]
 """Names, or for each name the number of partitions or the options of the topic."""
@@ -54,8 +54,6 @@ def topics_missing_from_folder(stored: Overview, topics: Topics) -> Topics:
     Raises:
         ValueError: it has one of them with other settings.
     """
-    from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
-
     for name, arguments in topics.items():
         if name in stored.topics and (differs := describe_stored_topic_mismatch(stored, name, **arguments)):
             raise ValueError(f"the stored topic {name!r} has {differs}: use another folder for data")

@@ -11,7 +11,7 @@ import hashlib
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 from uuid import UUID
 
 from msgspec.structs import replace
@@ -43,12 +43,15 @@ from minikafka.faults import named
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path
 from minikafka.unpatched.sockets import socket
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.inter_broker import InterBrokerConnector
-    from minikafka.cluster.security.client_settings import ConnectionDetails
-    from minikafka.cluster.security.cluster_security import ClusterSecurity
-    from minikafka.cluster.security.run_certificates import SharedCertificates
+lazy from minikafka.cluster.client.inter_broker import InterBrokerConnector
+lazy from minikafka.cluster.importing.importer import IMPORT_CONFIG
+lazy from minikafka.cluster.importing.importing_broker import import_logs_into_storage
+lazy from minikafka.cluster.security.broker_link import inherit_link_from_clients, is_link_mapped
+lazy from minikafka.cluster.security.client_settings import ConnectionDetails
+lazy from minikafka.cluster.security.cluster_security import ClusterSecurity
+lazy from minikafka.cluster.security.run_certificates import SharedCertificates
+lazy from minikafka.cluster.security.scram_users import has_different_password, store_scram_users
+lazy from minikafka.cluster.security.secured_node import SecuredNode
 
 logger = BrokerLogger(__name__)
 
@@ -153,11 +156,6 @@ class StandaloneSecurity:
             raise
 
     def _set_up_security(self, options: StandaloneOptions, inter_broker_listener: ClientListener | None) -> None:
-        from minikafka.cluster.client.inter_broker import InterBrokerConnector
-        from minikafka.cluster.security.broker_link import inherit_link_from_clients, is_link_mapped
-        from minikafka.cluster.security.cluster_security import ClusterSecurity
-        from minikafka.cluster.security.run_certificates import SharedCertificates
-
         # All brokers of a cluster have the same voters, and so the same authority.
         name = options.cluster_id or derive_cluster_id(options.voters)
         self._certificates = SharedCertificates(name, options.data)
@@ -245,8 +243,6 @@ class StandaloneBroker:
             storage = self._directory.create_fail_stop_storage(loop, self._on_disk_failure)
         is_new = not storage.list("")
         if options.import_from and is_new:
-            from minikafka.cluster.importing.importer import IMPORT_CONFIG
-
             config = config.with_overrides({**IMPORT_CONFIG, **config.explicit})
             self._import_logs(storage, config, cluster_id)
         elif options.import_from:
@@ -258,8 +254,6 @@ class StandaloneBroker:
             config = config.with_overrides(self._retention.inherited)
         new_node: Callable[..., Node] = Node
         if security is not None:
-            from minikafka.cluster.security.secured_node import SecuredNode
-
             new_node = partial(SecuredNode, security)
         return new_node(
             options.node_id,
@@ -271,8 +265,6 @@ class StandaloneBroker:
         )
 
     def _import_logs(self, storage: Storage, config: BrokerConfig, cluster_id: str) -> None:
-        from minikafka.cluster.importing.importing_broker import import_logs_into_storage
-
         options = self.options
         try:
             import_logs_into_storage(storage, options.import_from, config, options.voters, cluster_id)
@@ -313,12 +305,8 @@ class StandaloneBroker:
     @property
     def connection_details(self) -> ConnectionDetails:
         """How a client reaches the first listener; valid after `ready`."""
-        from minikafka.cluster.security.client_settings import ConnectionDetails
-
         if self.security.cluster is None:
             return ConnectionDetails(self.address)
-        from minikafka.cluster.security.scram_users import has_different_password
-
         listener = next(listener for listener in self._node.listeners if listener.is_advertised)
         access = self.security.cluster.connection_details(listener, self.address)
         image = self._node.broker.image
@@ -417,8 +405,6 @@ class StandaloneBroker:
 
     async def _store_users(self) -> None:
         """Store the credentials of this start's users, in place of those of earlier starts."""
-        from minikafka.cluster.security.scram_users import store_scram_users
-
         assert self.security.cluster is not None
         view = ClusterView({self.options.node_id: self._node})
         salts = Seeds(fresh_seed()).new_generator("scram-salt")

@@ -8,7 +8,7 @@ org.apache.kafka.common.test.KafkaClusterTestKit.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Self  # noqa: TID251 - hides `__getattr__`
 
 from minikafka.broker.net.connection_log import ConnectionRecord
 from minikafka.broker.net.network import Transport
@@ -30,19 +30,18 @@ from minikafka.cluster.polling import (
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.timing.cluster_clock import ClusterClock
+from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.config.keys import ConfigInput
 from minikafka.faults import Fault
 from minikafka.unpatched.files import os
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.request_log import RequestLog
-    from minikafka.cluster.services.service import Service
-    from minikafka.cluster.sync_client import SyncClient
-    from minikafka.cluster.views.event_log import EventLog
-    from minikafka.cluster.views.partition_state import Record
-
+lazy from minikafka.broker.requests.request_log import RequestLog
+lazy from minikafka.cluster.runtime.long_work import run_in_turns
+lazy from minikafka.cluster.services.service import Service
+lazy from minikafka.cluster.sync_client import SyncClient
+lazy from minikafka.cluster.views.event_log import EventLog
+lazy from minikafka.cluster.waits.log_progress import MatchingRecordsCondition
 
 __tracebackhide__ = hide_frames_of_failed_wait
 
@@ -222,8 +221,6 @@ class Cluster(Blocking):
 
     def client(self, *, client_id: str = CLIENT_ID) -> SyncClient:
         """Return a client that sends one request for each call and never retries."""
-        from minikafka.cluster.sync_client import SyncClient
-
         client = self._thread.call(self._cluster.client, client_id=client_id)
         return SyncClient(client, self._thread)
 
@@ -235,8 +232,6 @@ class Cluster(Blocking):
         cwd: str | os.PathLike[str] | None = None,
     ) -> Service:
         """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
-        from minikafka.cluster.services.service import Service
-
         return Service(self._thread.call(self._cluster._service_host), self._thread, command, env, cwd)
 
     def trace(self, text: str | bytes, topic: str | None = None) -> str:
@@ -244,8 +239,6 @@ class Cluster(Blocking):
 
         The brokers serve their clients during the search.
         """
-        from minikafka.cluster.runtime.long_work import run_in_turns
-
         return self._thread.run(run_in_turns(self._thread.call(self._cluster._trace_steps, text, topic))).text
 
     def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
@@ -264,8 +257,6 @@ class Cluster(Blocking):
         """
         if where is None:
             return self._wait_for_all_records(topic, count, timeout)
-        from minikafka.cluster.waits.log_progress import MatchingRecordsCondition
-
         waits = self._cluster._waits
         condition = MatchingRecordsCondition(waits.observed, topic, count, where, self._thread.call)
         self._wait_in_this_thread(condition, timeout)

@@ -8,6 +8,7 @@ from typing import Any
 from urllib.parse import quote
 
 from msgspec import Struct
+lazy import aiohttp
 
 from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import Decoder, PayloadWithSchemaId, build_payload_decoder
@@ -166,8 +167,6 @@ class RegistryClient:
             return None
 
     async def _request(self, path: str, body: Mapping[str, Any] | None = None) -> tuple[int, Any]:
-        import aiohttp  # most commands have no registry
-
         method = "GET" if body is None else "POST"
         try:
             async with (

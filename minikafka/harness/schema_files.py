@@ -5,12 +5,15 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+lazy from proto_schema_parser import ast
+
 from minikafka.harness.neighbour_schemas import NeighbourSchemas, parse_schema_file
 from minikafka.harness.registry_client import InputSchema, RegistryClient
 from minikafka.harness.user_files import InvalidInput, read_text
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.record_encoding import Encoder, build_payload_encoder
 from minikafka.schema_registry.whole_schema import WELL_KNOWN, SchemaWithReferences
+lazy from minikafka.schema_registry.protobuf.protobuf_parser import parse_proto
 
 _COMMON_PROTOS = ("google/api/", "google/rpc/")
 """Projects often import these files without keeping them, but a registry needs them as references."""
@@ -89,10 +92,6 @@ class SchemaFiles:
 def _imported_files(text: str) -> list[str]:
     """Return the imports of a .proto file; none if it cannot be parsed, which the registry then reports."""
     try:
-        from proto_schema_parser.ast import Import
-
-        from minikafka.schema_registry.protobuf.protobuf_parser import parse_proto
-
-        return [element.name for element in parse_proto(text).file_elements if isinstance(element, Import)]
+        return [element.name for element in parse_proto(text).file_elements if isinstance(element, ast.Import)]
     except ImportError, InvalidSchema:
         return []

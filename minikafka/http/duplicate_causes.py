@@ -9,13 +9,12 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from minikafka.cluster.duplicates.duplicate import Duplicate
-    from minikafka.cluster.duplicates.write_index import WriteIndex
-    from minikafka.cluster.views.partition_state import Record
-
+lazy from minikafka.cluster.duplicates.duplicate import Duplicate
+lazy from minikafka.cluster.duplicates.finder import pair_duplicates
+lazy from minikafka.cluster.duplicates.write_index import WriteIndex
+lazy from minikafka.cluster.views.partition_state import Record
 
 EXAMPLES_MAX = 5
 REASONS = ("unacknowledged", "slow-response", "sent-again", "unknown")
@@ -56,8 +55,6 @@ class Comparison:
 
     def find_in_steps(self, writes: WriteIndex | None = None) -> Iterator[None]:
         """Fill `duplicates`, and yield whenever other work should get a turn."""
-        from minikafka.cluster.duplicates.finder import pair_duplicates
-
         # The finder prepares its input in one step, so it gets only the records that may have an equal one.
         suspects: list[Record] = []
         for chunk in _in_chunks(zip(self._records, self._hashes, strict=True)):

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
@@ -24,9 +23,7 @@ from minikafka.http.changes import Event, Offsets, build_changed_offsets_event, 
 from minikafka.http.cluster_state import ClusterState, read_cluster_state
 from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order, without_text
 from minikafka.http.rule_events import RuleEvents
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.fault_rules import ActiveFault, RuleChange
+lazy from minikafka.broker.requests.fault_rules import ActiveFault, RuleChange
 
 POLL_SECONDS = 0.1
 PAUSE_RATIO = 4

@@ -6,13 +6,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.cluster.overview import Overview
 from minikafka.cluster.views.partition_state import PartitionState
-
-if TYPE_CHECKING:
-    from minikafka.core.quotas.quota_manager import ClientRate
+lazy from minikafka.core.quotas.quota_manager import ClientRate
 
 METRICS: Mapping[str, str] = {
     "minikafka_controller": "Broker that is the controller; -1 if there is none.",

@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TYPE_CHECKING, Annotated, Any, Literal, TypeAlias
+from typing import Annotated, Any, Literal, TypeAlias
 from urllib.parse import unquote
 
 from msgspec import Meta
@@ -26,10 +26,8 @@ from minikafka.http.feed import EventFeed
 from minikafka.http.fields import parse_url_parameter
 from minikafka.http.lag_history import LagHistory
 from minikafka.http.structs import Fields, Id, Positive, openapi_description
-
-if TYPE_CHECKING:
-    from minikafka.cluster.tracing.search import Progress
-    from minikafka.http.record_schemas import RecordSchemas
+lazy from minikafka.cluster.tracing.search import Progress
+lazy from minikafka.http.record_schemas import RecordSchemas
 
 Kind: TypeAlias = Literal["data", "text", "events"]
 
@@ -189,8 +187,6 @@ class ServerState:
     @cached_property
     def schemas(self) -> RecordSchemas:
         """The schemas of the registry. Its modules are loaded at the first use."""
-        from minikafka.http.record_schemas import RecordSchemas
-
         return RecordSchemas(self.cluster)
 
 

@@ -7,14 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.core.base.words import format_count
 from minikafka.http.changes import Event
 from minikafka.http.rule_words import describe_rule
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.fault_rules import ActiveFault, RuleChange
+lazy from minikafka.broker.requests.fault_rules import ActiveFault, RuleChange
 
 HITS_PAUSE_MS = 1_000
 

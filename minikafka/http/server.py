@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Coroutine
 from importlib import import_module
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from minikafka.broker.net.http.guard import AccessPolicy, Limits, is_loopback
 from minikafka.broker.net.listening import listen
@@ -18,11 +18,12 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import security_of
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.core.base.addresses import format_host_port, host_for_clients
-
-if TYPE_CHECKING:
-    from minikafka.broker.net.http.connections import ConnectionFactory
-    from minikafka.cluster.sync import Cluster
-    from minikafka.http.route import ServerState
+lazy from minikafka.broker.net.http.connections import ConnectionFactory
+lazy from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
+lazy from minikafka.http.app import App, error_response
+lazy from minikafka.http.feed import EventFeed
+lazy from minikafka.http.route import ServerState
+lazy from minikafka.http.routes.route_table import ROUTES
 
 __all__ = ["HttpServer"]
 
@@ -186,12 +187,6 @@ class HttpServer:
 
     def _ensure_connection_factory(self) -> ConnectionFactory:
         if self._server is None:
-            from minikafka.broker.net.http.connections import ConnectionFactory
-            from minikafka.http.app import App, error_response
-            from minikafka.http.feed import EventFeed
-            from minikafka.http.route import ServerState
-            from minikafka.http.routes.route_table import ROUTES
-
             self._state = ServerState(self._cluster, EventFeed(self._cluster, self._limits.listeners), ROUTES)
             self._state.feed.start_recording_events()
             self._state.lag.start_recording(self._cluster)
@@ -205,8 +200,6 @@ class HttpServer:
 
 def _unwrap_sync_cluster(cluster: object) -> tuple[AsyncCluster, LoopThread]:
     """Return the `AsyncCluster` and the loop thread of a synchronous `Cluster`."""
-    from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
-
     if not isinstance(cluster, Cluster):
         raise TypeError(f"HttpServer needs an AsyncCluster or a Cluster, not {cluster!r}")
     return async_cluster_and_thread_of(cluster)

@@ -52,6 +52,10 @@ from minikafka.pytest_plugin.options import (
 from minikafka.pytest_plugin.verdicts import Verdicts
 from minikafka.unpatched.modules import install_module_keeper
 from minikafka.unpatched.terminal import capture_suspenders
+lazy from minikafka.pytest_plugin.container_hook import ContainerHook
+lazy from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
+lazy from minikafka.pytest_plugin.failure_report import add_sections
+lazy from minikafka.pytest_plugin.simulated_tests import run_simulated_test
 
 __all__ = [
     "async_kafka",
@@ -103,8 +107,6 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     except TypeError, pytest.UsageError:
         return
     if any(has_options or "{" in text for text in variables.values()):
-        from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
-
         get_or_start_cluster_for_kafka_env(early_config)
 
 
@@ -126,8 +128,6 @@ def pytest_configure(config: pytest.Config) -> None:
     if should_replace_testcontainers(config) and find_spec("testcontainers") is None:
         raise pytest.UsageError("--kafka-testcontainers needs testcontainers: run pip install testcontainers")
     if has_kafka_env_setting(config):
-        from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
-
         get_or_start_cluster_for_kafka_env(config)  # if a conftest.py has loaded this plugin
 
 
@@ -143,8 +143,6 @@ def _install_or_remove_testcontainers_hook(config: pytest.Config) -> None:
     """Install the hook for testcontainers, or remove it if the option is the project's own."""
     hook = vars(config).get("_minikafka_container_hook")
     if hook is None and should_replace_testcontainers(config):
-        from minikafka.pytest_plugin.container_hook import ContainerHook
-
         hook = vars(config)["_minikafka_container_hook"] = ContainerHook(
             lambda: bool(option_value(config, "--kafka-races"))
         )
@@ -171,8 +169,6 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     simulation: Any = getattr(pyfuncitem.obj, "simulation", None)
     if not hasattr(simulation, "assert_seed_passes_in_process"):
         return None
-    from minikafka.pytest_plugin.simulated_tests import run_simulated_test
-
     run_simulated_test(pyfuncitem, simulation)
     return True
 
@@ -185,6 +181,4 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         return
     report = outcome.get_result()
     if "minikafka.cluster.services.service" in sys.modules or hasattr(item, "_minikafka_clusters"):
-        from minikafka.pytest_plugin.failure_report import add_sections
-
         add_sections(item, report, None if call.excinfo is None else call.excinfo.value)

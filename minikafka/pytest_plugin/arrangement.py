@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 from msgspec.structs import asdict, replace
@@ -18,10 +17,8 @@ from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.core.base.mappings import apply_changes, apply_to_items
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.faults import DropConnects, Fault, LinkFault, NetworkPartition, Pause
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.fault_rules import ActiveFault
-    from minikafka.schema_registry.registry_faults import RemainingFault
+lazy from minikafka.broker.requests.fault_rules import ActiveFault
+lazy from minikafka.schema_registry.registry_faults import RemainingFault
 
 
 class Arrangement(Struct, frozen=True):

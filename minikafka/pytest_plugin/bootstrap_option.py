@@ -9,6 +9,8 @@ from typing import Any, NoReturn
 import pytest
 
 from minikafka.pytest_plugin.options import option_value
+lazy from minikafka.cluster.remote.existing_cluster import ExistingCluster
+lazy from minikafka.pytest_plugin.closing_summary import closing_summary_of
 
 _COMPARED = ("brokers", "config", "security", "defaults", "transport")
 """The options that an existing cluster may fulfil."""
@@ -20,8 +22,6 @@ def existing_cluster_from_bootstrap_option(config: pytest.Config, options: Mappi
     settings = option_value(config, "--kafka-command-config")
     if servers is None:
         return None
-    from minikafka.cluster.remote.existing_cluster import ExistingCluster
-    from minikafka.pytest_plugin.closing_summary import closing_summary_of
 
     def skip_test(name: str) -> NoReturn:
         pytest.skip(f"`{name}` needs a cluster of minikafka, and this is {servers}")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager
-from typing import TYPE_CHECKING
 
 import pytest
 
@@ -24,10 +24,9 @@ from minikafka.pytest_plugin.marker import read_marker_options_and_topics
 from minikafka.pytest_plugin.options import has_kafka_env_setting
 from minikafka.pytest_plugin.seeds import stable_test_id, with_run_options
 from minikafka.pytest_plugin.services import close_services_of_cluster
-
-if TYPE_CHECKING:
-    from minikafka.cluster.cluster import AsyncCluster
-    from minikafka.cluster.sync import Cluster
+lazy from minikafka.cluster.cluster import AsyncCluster
+lazy from minikafka.cluster.remote.async_existing_cluster import AsyncExistingCluster
+lazy from minikafka.cluster.sync import Cluster
 
 
 @contextmanager
@@ -53,8 +52,6 @@ def cluster_for_test(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 @asynccontextmanager
 async def async_cluster_for_test(request: pytest.FixtureRequest) -> AsyncIterator[AsyncCluster]:
     """Provide the cluster of the fixture `async_kafka`, in the running event loop."""
-    import asyncio
-
     try:
         asyncio.get_running_loop()
     except RuntimeError:
@@ -62,8 +59,6 @@ async def async_cluster_for_test(request: pytest.FixtureRequest) -> AsyncIterato
     options, topics = read_marker_options_and_topics(request.node)
     existing = existing_cluster_from_bootstrap_option(request.config, options)
     if existing is not None:
-        from minikafka.cluster.remote.async_existing_cluster import AsyncExistingCluster
-
         with (
             existing,
             report_cluster_state_on_failure(request.node, existing),

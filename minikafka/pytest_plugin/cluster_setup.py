@@ -4,30 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import gc
 
 import pytest
 
 from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 from minikafka.pytest_plugin.marker import invalid_marker_error
-
-if TYPE_CHECKING:
-    from minikafka.cluster.initial_topics import Topics
-    from minikafka.cluster.sync import Cluster
+lazy from minikafka.cluster.initial_topics import Topics, topics_missing_from_folder
+lazy from minikafka.cluster.sync import Cluster
+lazy from minikafka.core.base.errors import ErrorCode, KafkaError
+lazy from minikafka.pytest_plugin.closing_summary import closing_summary_of
 
 
 def import_cluster_class() -> type[Cluster]:
     """Import `Cluster` without garbage collections, which would take a fifth of the time."""
-    import gc
-
     was_enabled = gc.isenabled()
     gc.disable()
     try:
-        from minikafka.cluster.sync import Cluster
+        return Cluster
     finally:
         if was_enabled:
             gc.enable()
-    return Cluster
 
 
 def create_cluster[T](cluster_class: Callable[..., T], options: Mapping[str, Any]) -> T:
@@ -42,8 +40,6 @@ def missing_topics(cluster: Any, topics: Topics, options: Mapping[str, Any]) -> 
     """Return the topics that the folder `data` lacks; fail if it has one with other settings."""
     if options.get("data") is None:
         return topics
-    from minikafka.cluster.initial_topics import topics_missing_from_folder
-
     try:
         return topics_missing_from_folder(cluster.overview(), topics)
     except ValueError as error:
@@ -52,8 +48,6 @@ def missing_topics(cluster: Any, topics: Topics, options: Mapping[str, Any]) -> 
 
 def create_topics(config: pytest.Config, cluster: Any, topics: Topics) -> None:
     """Create the topics of a marker; fail if an existing cluster already has some of them."""
-    from minikafka.core.base.errors import ErrorCode, KafkaError
-
     taken = []
     for name, arguments in topics.items():
         with report_topic_errors(name):
@@ -64,16 +58,12 @@ def create_topics(config: pytest.Config, cluster: Any, topics: Topics) -> None:
                     raise
                 taken.append(name)
     if taken:
-        from minikafka.pytest_plugin.closing_summary import closing_summary_of
-
         pytest.fail(closing_summary_of(config).describe_taken_topics(taken), pytrace=False)
 
 
 @contextmanager
 def report_topic_errors(topic: str) -> Iterator[None]:
     """Let a test fail without a traceback if the cluster refuses a topic of its marker."""
-    from minikafka.core.base.errors import KafkaError
-
     try:
         yield
     except (KafkaError, TypeError, ValueError) as error:

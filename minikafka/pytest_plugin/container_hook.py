@@ -13,6 +13,8 @@ from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import find_spec
 from types import ModuleType
 
+lazy from minikafka.testcontainers.without_docker import WithoutDocker
+
 _MODULES = ("testcontainers.community.kafka", "testcontainers.kafka")
 
 
@@ -54,8 +56,6 @@ class ContainerHook:
         self._undo.close()
 
     def _patch_container_classes(self, module: ModuleType) -> None:
-        from minikafka.testcontainers.without_docker import WithoutDocker
-
         self._undo.callback(setattr, WithoutDocker, "has_races", WithoutDocker.has_races)
         WithoutDocker.has_races = self._has_races()
         for container in (module.KafkaContainer, module.RedpandaContainer):

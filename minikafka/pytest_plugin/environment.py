@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 from contextlib import ExitStack
-from typing import TYPE_CHECKING
 
 import pytest
 
 from minikafka.pytest_plugin.marker import INVALID_MARKER
 from minikafka.pytest_plugin.options import parse_name_value_setting
 from minikafka.pytest_plugin.shared_cluster import session_cluster
-
-if TYPE_CHECKING:
-    from minikafka.cluster.sync import Cluster
+lazy from minikafka.cluster.runtime.system_threads import hide_new_threads_from_gevent
+lazy from minikafka.cluster.sync import Cluster
+lazy from minikafka.core.base import placeholders
 
 _OPTIONAL_VALUES = {"registry": "schema_registry_url", "ca_file": "ca_file"}
 """The placeholders that not every cluster can fill in, and the attributes with their values."""
@@ -25,8 +24,6 @@ def get_or_start_cluster_for_kafka_env(config: pytest.Config) -> Cluster:
     if cluster is not None:
         return cluster
     variables = parse_name_value_setting(config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}")
-    from minikafka.cluster.runtime.system_threads import hide_new_threads_from_gevent
-
     with ExitStack() as stack, hide_new_threads_from_gevent():
         try:
             cluster = stack.enter_context(session_cluster(config, {}))
@@ -42,8 +39,6 @@ def get_or_start_cluster_for_kafka_env(config: pytest.Config) -> Cluster:
 
 def _fill_placeholders(text: str, cluster: Cluster) -> str:
     """Return the value of a variable with the addresses of a cluster for its placeholders."""
-    from minikafka.core.base import placeholders
-
     try:
         placeholders.reject_unknown_placeholders(text, "kafka_env", has_own_braces=True, known=_PLACEHOLDERS)
     except ValueError as error:

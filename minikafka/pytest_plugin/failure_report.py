@@ -10,8 +10,13 @@ from typing import Any
 import pytest
 
 from minikafka.cluster.open_services import before_kill, forget_closed_services
+from minikafka.core.base.words import escape_control_characters
 from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 from minikafka.pytest_plugin.services import describe_services
+lazy from minikafka.cluster.internals import seed_of
+lazy from minikafka.cluster.lingering import lingering_clusters
+lazy from minikafka.cluster.reports.summary import failure_report, truncate_lines, without_shown_lines
+lazy from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 
 _LEFTOVERS_MAX = 5
 _STATES = "_minikafka_states"
@@ -123,8 +128,6 @@ def _states_before_kill(error: BaseException | None) -> dict[int, str]:
 
 def _without_state_in_error(states: list[str], error: str) -> list[str]:
     """Shorten the state of the cluster whose wait has timed out to what the error does not show."""
-    from minikafka.cluster.reports.summary import without_shown_lines
-
     if "TimeoutError: timed out after" not in error or not states:
         return states
     shown = {line.removeprefix("E ").strip() for line in error.splitlines()}
@@ -137,10 +140,6 @@ def _without_state_in_error(states: list[str], error: str) -> list[str]:
 
 def _describe_clients_of_earlier_tests() -> str:
     """Name them, because an application that keeps its client still writes to the first test's cluster."""
-    from minikafka.cluster.lingering import lingering_clusters
-    from minikafka.cluster.reports.summary import truncate_lines
-    from minikafka.core.base.words import escape_control_characters
-
     lines = [
         f"{', '.join(map(repr, cluster.client_ids))}: still connected to the cluster of {cluster.owner}"
         for cluster in reversed(lingering_clusters())
@@ -150,16 +149,11 @@ def _describe_clients_of_earlier_tests() -> str:
 
 
 def _describe_seed(cluster: Any) -> str:
-    from minikafka.cluster.internals import seed_of
-    from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
-
     seed = seed_of(async_cluster_and_thread_of(cluster)[0] if isinstance(cluster, Cluster) else cluster)
     return f"seed: {seed!r}"
 
 
 def _describe_cluster(cluster: Any) -> str:
-    from minikafka.cluster.reports.summary import failure_report
-
     try:
         return (
             str(cluster.summary())

@@ -8,16 +8,18 @@ import sys
 from collections.abc import AsyncIterator, Callable, Generator, Iterator, Mapping
 from contextlib import suppress
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
 from minikafka.pytest_plugin.names import fixture_value_if_set_up
 from minikafka.pytest_plugin.options import has_kafka_env_setting
-
-if TYPE_CHECKING:
-    from minikafka.cluster.cluster import AsyncCluster
-    from minikafka.cluster.sync import Cluster
+lazy from minikafka.cluster.cluster import AsyncCluster
+lazy from minikafka.cluster.sync import Cluster
+lazy from minikafka.pytest_plugin.cluster_per_test import async_cluster_for_test, cluster_for_test
+lazy from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
+lazy from minikafka.pytest_plugin.shared_cluster import isolate_test_in_shared_cluster, session_cluster
+lazy from minikafka.pytest_plugin.wider_fixtures import wider_scoped_fixtures
 
 _LOOP_SCOPES = ("function", "class", "module", "package", "session")
 _SESSION_STATE = "_kafka_session_state"
@@ -31,8 +33,6 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     test overrides the same option on its class, and that overrides the module's. With the
     setting `kafka_env`, a test that sets only `topics` gets the cluster of that setting.
     """
-    from minikafka.pytest_plugin.cluster_per_test import cluster_for_test
-
     with cluster_for_test(request) as cluster:
         yield cluster
 
@@ -41,8 +41,6 @@ def _build_async_kafka_fixture() -> Callable[[pytest.FixtureRequest], AsyncItera
     """Return a new function for each fixture, because pytest-asyncio marks the function."""
 
     async def run_cluster(request: pytest.FixtureRequest) -> AsyncIterator[AsyncCluster]:
-        from minikafka.pytest_plugin.cluster_per_test import async_cluster_for_test
-
         async with async_cluster_for_test(request) as cluster:
             yield cluster
 
@@ -112,9 +110,6 @@ def kafka_session(request: pytest.FixtureRequest, kafka_session_options: Mapping
     Session, module and class fixtures can also use it, and what they set up lasts until they end. With
     this fixture, `@pytest.mark.kafka` can only set `topics`.
     """
-    from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
-    from minikafka.pytest_plugin.shared_cluster import session_cluster
-
     if not has_kafka_env_setting(request.config):
         with session_cluster(request.config, kafka_session_options) as cluster:
             _isolate_test_that_asked_by_name(request)
@@ -168,8 +163,6 @@ def kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
     if cluster is None:
         yield
         return
-    from minikafka.pytest_plugin.shared_cluster import isolate_test_in_shared_cluster
-
     with isolate_test_in_shared_cluster(request, cluster):
         yield
 
@@ -184,8 +177,6 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Gen
     if request.scope == "function" or fixturedef.func.__module__ == __name__:
         yield
         return
-    from minikafka.pytest_plugin.wider_fixtures import wider_scoped_fixtures
-
     wider = wider_scoped_fixtures(request.config)
     with wider.keep_changes_until_fixture_ends(request):
         outcome = yield

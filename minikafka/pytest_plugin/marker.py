@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import difflib
 
 import pytest
 
-if TYPE_CHECKING:
-    from minikafka.cluster.initial_topics import Topics
+lazy from minikafka.cluster import initial_topics
+lazy from minikafka.cluster.initial_topics import Topics
+lazy from minikafka.cluster.sync import Cluster
 
 INVALID_MARKER = "invalid pytest.mark.kafka: "
 
@@ -34,23 +36,16 @@ def read_marker_options_and_topics(node: pytest.Item) -> tuple[dict[str, Any], T
 
 def check_option_names(options: Iterable[str]) -> None:
     """Fail the test if `Cluster` lacks one of the options, and suggest the nearest name."""
-    # A test run without a cluster must not import one.
-    from difflib import get_close_matches
-
-    from minikafka.cluster.sync import Cluster
-
     known = list(inspect.signature(Cluster).parameters)
     for name in options:
         if name not in known:
-            nearest = get_close_matches(name, known, n=1)
+            nearest = difflib.get_close_matches(name, known, n=1)
             fix = f"did you mean {nearest[0]!r}?" if nearest else f"it has {', '.join(known)}"
             raise invalid_marker_error(f"there is no option {name!r}: {fix}")
 
 
 def parse_topics(marker_topics: object) -> Topics:
     """Return the topics that the option `topics` describes."""
-    from minikafka.cluster import initial_topics
-
     try:
         return initial_topics.parse_topics(marker_topics)
     except ValueError as error:

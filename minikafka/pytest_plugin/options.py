@@ -11,6 +11,9 @@ from typing import Any
 import pytest
 
 from minikafka.pytest_plugin.names import PluginOptions, options_of
+lazy from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.core.base.properties import parse_properties
+lazy from minikafka.system import read_limited
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -148,10 +151,6 @@ class ClientSettingsFile(dict[str, str]):
 
 def _read_client_settings(text: str) -> ClientSettingsFile:
     """Read, validate and return the client settings in a properties file."""
-    from minikafka.cluster.client.client_security import ClientSecurity
-    from minikafka.core.base.properties import parse_properties
-    from minikafka.system import read_limited
-
     try:
         settings = parse_properties(read_limited(Path(text)))
         ClientSecurity(settings)

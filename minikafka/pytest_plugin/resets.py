@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.cluster.internals import brokers_of, snapshots_of
 from minikafka.cluster.snapshots.merging import apply_snapshot_difference, copy_snapshot
@@ -17,9 +17,7 @@ from minikafka.pytest_plugin.arrangement import (
     put_arrangement_back,
     save_arrangement,
 )
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.fault_rules import ActiveFault
+lazy from minikafka.broker.requests.fault_rules import ActiveFault
 
 _NOT_KEPT = (
     "The reset after this test would undo what a fixture with a wider scope has written, because brokers were stopped or started. "

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from minikafka.pytest_plugin.options import option_value
+lazy from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 
 
 def stable_test_id(item: pytest.Item) -> str:
@@ -27,8 +28,6 @@ def with_run_options(config: pytest.Config, options: Mapping[str, Any], name: st
 
     The seed is their own, that of `--kafka-seed`, or one for `name`.
     """
-    from minikafka.cluster.runtime.seed_and_clock import fresh_seed
-
     seed = options.get("seed")
     if seed is None:
         seed = option_value(config, "--kafka-seed")

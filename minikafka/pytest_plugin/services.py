@@ -13,6 +13,9 @@ from minikafka.cluster.open_services import (
     services_of,
 )
 from minikafka.cluster.polling import lines_or_error
+lazy from minikafka.cluster.cluster import AsyncCluster
+lazy from minikafka.cluster.internals import brokers_of
+lazy from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 
 
 @contextmanager
@@ -31,10 +34,6 @@ def close_services_of_cluster(cluster: object) -> Iterator[None]:
     try:
         yield
     finally:
-        from minikafka.cluster.cluster import AsyncCluster
-        from minikafka.cluster.internals import brokers_of
-        from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
-
         inner = async_cluster_and_thread_of(cluster)[0] if isinstance(cluster, Cluster) else cluster
         close_services(services_of(brokers_of(inner) if isinstance(inner, AsyncCluster) else inner))
 

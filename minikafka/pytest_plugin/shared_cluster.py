@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import ast
+lazy import json
 
 import pytest
 
@@ -26,9 +28,7 @@ from minikafka.pytest_plugin.marker import (
 from minikafka.pytest_plugin.options import has_kafka_env_setting, parse_name_value_setting
 from minikafka.pytest_plugin.seeds import stable_test_id, with_run_options
 from minikafka.pytest_plugin.wider_fixtures import wider_scoped_fixtures
-
-if TYPE_CHECKING:
-    from minikafka.cluster.sync import Cluster
+lazy from minikafka.cluster.sync import Cluster
 
 
 @contextmanager
@@ -66,9 +66,6 @@ def session_cluster(config: pytest.Config, session_options: Mapping[str, Any]) -
 
 def _cluster_options_from_ini(config: pytest.Config) -> dict[str, Any]:
     """Return the setting `kafka_options`. A value is a literal of Python or JSON, or a word."""
-    import ast
-    import json
-
     options: dict[str, Any] = {}
     for name, text in parse_name_value_setting(config, "kafka_options", "brokers=1").items():
         options[name] = text

@@ -8,12 +8,15 @@ from __future__ import annotations
 import sys
 from collections.abc import Generator, Iterable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
-if TYPE_CHECKING:
-    from minikafka.cluster.faults.lasting_faults import DueFault
+lazy from minikafka.cluster.faults.lasting_faults import DueFault
+lazy from minikafka.cluster.internals import lasting_faults_of
+lazy from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
+lazy from minikafka.pytest_plugin.cluster_lifetime import SESSION_OWNER
+lazy from minikafka.pytest_plugin.failure_report import keep_state_for_teardown, watch_finalizers
 
 _STRAY_ADVICE = (
     "The records did not reach this test's cluster. Create and close the client in each test, or use one cluster "
@@ -59,8 +62,6 @@ class Verdicts:
             clusters = [cluster for cluster, _ in getattr(item, "_minikafka_clusters", ())]
             self._of_test = self._new_unfired_faults(clusters)
             if self._of_test:
-                from minikafka.pytest_plugin.failure_report import keep_state_for_teardown
-
                 keep_state_for_teardown(item)
             lingering = sys.modules.get("minikafka.cluster.lingering")
             self._watches_writes = bool(lingering and lingering.lingering_clusters()) and _has_used_cluster(item)
@@ -70,8 +71,6 @@ class Verdicts:
         """Fail a passed test for its unfired faults, and for what its fixtures have written at their end."""
         _fail_for_unfired(_waive(self._of_test))
         if self._watches_writes:
-            from minikafka.pytest_plugin.cluster_lifetime import SESSION_OWNER
-
             # A fixture may flush its producer after the fixture of the same cluster has ended.
             _fail_for_writers([each for each in _take_writers() if each[1] not in (item.nodeid, SESSION_OWNER)])
 
@@ -80,8 +79,6 @@ class Verdicts:
         """Watch the end of a fixture, and judge its faults then if it outlives a test."""
         if request.scope == "function":
             if getattr(request.node, "_minikafka_clusters", None):
-                from minikafka.pytest_plugin.failure_report import watch_finalizers
-
                 watch_finalizers(request)
             yield
             return
@@ -111,9 +108,6 @@ class Verdicts:
         """Return the faults that still have to fire, and that no wider fixture has added."""
         if not clusters:
             return []
-        from minikafka.cluster.internals import lasting_faults_of
-        from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
-
         own = (getattr(cluster, "_cluster", cluster) for cluster in clusters if not is_existing_cluster(cluster))
         faults = (fault for cluster in own for fault in lasting_faults_of(cluster).unfired())
         return [fault for fault in faults if fault not in self._of_fixtures]

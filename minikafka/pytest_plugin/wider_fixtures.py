@@ -6,17 +6,16 @@ import os
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
 from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
-
-if TYPE_CHECKING:
-    from minikafka.cluster.initial_topics import Topics
-    from minikafka.cluster.open_services import OpenService
-    from minikafka.cluster.sync import Cluster
-    from minikafka.pytest_plugin.resets import ClusterResetter
+lazy from minikafka.cluster.initial_topics import Topics
+lazy from minikafka.cluster.open_services import OpenService
+lazy from minikafka.cluster.sync import Cluster
+lazy from minikafka.pytest_plugin.resets import ClusterResetter
+lazy from minikafka.pytest_plugin.services import close_services_of_test
 
 
 class WiderScopedFixtures:
@@ -40,8 +39,6 @@ class WiderScopedFixtures:
         if is_existing_cluster(cluster):
             return cluster
         if self._resetter is None or self._resetter.cluster is not cluster:
-            from minikafka.pytest_plugin.resets import ClusterResetter
-
             self._resetter = ClusterResetter(cluster)
             self._pid = os.getpid()
         return self._resetter
@@ -59,8 +56,6 @@ class WiderScopedFixtures:
         self._resets_of_test = resets
         self._marked = marker_topics
         self._attribute_next_changes()  # a fixture may have asked for the cluster by name
-        from minikafka.pytest_plugin.services import close_services_of_test
-
         try:
             with close_services_of_test() as self._kept_services:
                 yield

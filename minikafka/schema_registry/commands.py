@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -23,6 +23,7 @@ from minikafka.schema_registry.errors import (
     subject_not_found,
     version_not_found,
 )
+from minikafka.schema_registry.parsed_schema import ParsedSchema
 from minikafka.schema_registry.records import (
     ContextKey,
     Int32,
@@ -37,9 +38,6 @@ from minikafka.schema_registry.records import (
 from minikafka.schema_registry.schema_reading import SchemaReader, find_compatibility_violations
 from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT, SubjectName
-
-if TYPE_CHECKING:
-    from minikafka.schema_registry.parsed_schema import ParsedSchema
 
 _DEFAULT_LEVEL = "BACKWARD"
 _IMPORTING = ("IMPORT", "FORWARD")

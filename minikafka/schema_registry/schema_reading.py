@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from hashlib import sha256
 from importlib import import_module
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 
 from minikafka.core.base.extras import install_instruction
 from minikafka.schema_registry.errors import RegistryError, invalid_schema
-from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.parsed_schema import InvalidSchema, ParsedSchema, SchemaParser
 from minikafka.schema_registry.schema_limits import (
     LEVELS_MAX,
     REFERENCED_BYTES_MAX,
@@ -20,11 +20,8 @@ from minikafka.schema_registry.schema_limits import (
     enforce_work_limit,
 )
 from minikafka.schema_registry.subject_names import SubjectName
-
-if TYPE_CHECKING:
-    from minikafka.schema_registry.parsed_schema import ParsedSchema, SchemaParser
-    from minikafka.schema_registry.records import SchemaReference, StoredSchema
-    from minikafka.schema_registry.state import RegistryState
+lazy from minikafka.schema_registry.records import SchemaReference, StoredSchema
+lazy from minikafka.schema_registry.state import RegistryState
 
 _PARSERS = {
     "AVRO": ("avro.avro_schema", "parse_avro_schema"),

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from minikafka.core.base.extras import install_instruction
 from minikafka.schema_registry.avro.avro_schema import parse_avro_schema
 from minikafka.schema_registry.avro.avro_types import AvroType
+lazy from minikafka.schema_registry.protobuf.protobuf_schema import parse_protobuf_schema
 
 WELL_KNOWN = ("google/protobuf/", "google/type/", "confluent/")
 """A Protobuf schema imports these files without a reference."""
@@ -70,8 +71,6 @@ def _add_file_to_pool(
     pool: Any, added_files: dict[str, Any], name: str, text: str | None, references: dict[str, str]
 ) -> Any:
     """Add a file after its imports; one without a text is a file of Google or Confluent."""
-    from minikafka.schema_registry.protobuf.protobuf_schema import parse_protobuf_schema
-
     text = text or _OWN_FILES.get(name)
     if text is None:
         raw = _built_in_descriptor(name)

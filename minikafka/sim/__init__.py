@@ -28,39 +28,36 @@ each is imported on first use.
 
 from __future__ import annotations
 
-from importlib import import_module
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from minikafka.check.checking import check_application
-    from minikafka.check.judging.verdict import ApplicationFailed
-    from minikafka.sim.chaos import (
-        ALL_KINDS,
-        clock_skew,
-        controlled_restart,
-        crash,
-        disk_error,
-        isolate,
-        kill,
-        partition,
-        pause,
-        power_loss,
-        refuse,
-        reset,
-        slow_disk,
-        slow_link,
-    )
-    from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree
-    from minikafka.sim.engine.disk import SimDisk
-    from minikafka.sim.engine.hosts import Host
-    from minikafka.sim.engine.sim_errors import Deadlock, Leak, Livelock, SimError, TimeLimit
-    from minikafka.sim.engine.sim_network import SimNetwork
-    from minikafka.sim.engine.virtual_run import Outcome, simulate
-    from minikafka.sim.rules.invariants import Violation
-    from minikafka.sim.scenario import Result, run
-    from minikafka.sim.simulation import BrokerHost, Simulation
-    from minikafka.sim.situations import sometimes
-    from minikafka.sim.testing import test
+from minikafka.unpatched.modules import hide_lazy_names
+lazy from minikafka.check.checking import check_application
+lazy from minikafka.check.judging.verdict import ApplicationFailed
+lazy from minikafka.sim.chaos import (
+    ALL_KINDS,
+    clock_skew,
+    controlled_restart,
+    crash,
+    disk_error,
+    isolate,
+    kill,
+    partition,
+    pause,
+    power_loss,
+    refuse,
+    reset,
+    slow_disk,
+    slow_link,
+)
+lazy from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree
+lazy from minikafka.sim.engine.disk import SimDisk
+lazy from minikafka.sim.engine.hosts import Host
+lazy from minikafka.sim.engine.sim_errors import Deadlock, Leak, Livelock, SimError, TimeLimit
+lazy from minikafka.sim.engine.sim_network import SimNetwork
+lazy from minikafka.sim.engine.virtual_run import Outcome, simulate
+lazy from minikafka.sim.rules.invariants import Violation
+lazy from minikafka.sim.scenario import Result, run
+lazy from minikafka.sim.simulation import BrokerHost, Simulation
+lazy from minikafka.sim.situations import sometimes
+lazy from minikafka.sim.testing import test
 
 __all__ = [
     "ALL_KINDS",
@@ -102,45 +99,4 @@ __all__ = [
     "test",
 ]
 
-_CHAOS = (
-    "ALL_KINDS", "clock_skew", "controlled_restart", "crash", "disk_error", "isolate", "kill",
-    "partition", "pause", "power_loss", "refuse", "reset", "slow_disk", "slow_link",
-)  # fmt: skip
-_CHECKS = ("no_acked_lost", "no_duplicates", "offsets_monotonic", "replicas_agree")
-_ERRORS = ("Deadlock", "Leak", "Livelock", "SimError", "TimeLimit")
-_HOMES = {
-    **dict.fromkeys(_CHAOS, "minikafka.sim.chaos"),
-    **dict.fromkeys(_CHECKS, "minikafka.sim.checks"),
-    **dict.fromkeys(_ERRORS, "minikafka.sim.engine.sim_errors"),
-    "ApplicationFailed": "minikafka.check.judging.verdict",
-    "check_application": "minikafka.check.checking",
-    "Host": "minikafka.sim.engine.hosts",
-    "Result": "minikafka.sim.scenario",
-    "Simulation": "minikafka.sim.simulation",
-    "Violation": "minikafka.sim.rules.invariants",
-    "run": "minikafka.sim.scenario",
-    "simulate": "minikafka.sim.engine.virtual_run",
-    "sometimes": "minikafka.sim.situations",
-    "test": "minikafka.sim.testing",
-    "BrokerHost": "minikafka.sim.simulation",
-    "Outcome": "minikafka.sim.engine.virtual_run",
-    "SimDisk": "minikafka.sim.engine.disk",
-    "SimNetwork": "minikafka.sim.engine.sim_network",
-}
-"""The module that defines each public name."""
-
-
-if not TYPE_CHECKING:  # a type checker would accept every name
-
-    def __getattr__(name: str) -> object:
-        """Import a public name on first use (PEP 562)."""
-        home = _HOMES.get(name)
-        if home is None:
-            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-        value: object = getattr(import_module(home), name)
-        globals()[name] = value
-        return value
-
-
-def __dir__() -> list[str]:
-    return sorted(_HOMES)
+hide_lazy_names(globals(), __all__)

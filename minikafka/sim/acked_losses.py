@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.views.partition_state import Record
+from minikafka.core.base.events import RecordsLost
 from minikafka.core.base.ids import TopicPartition
-
-if TYPE_CHECKING:
-    from minikafka.cluster.cluster import AsyncCluster
-    from minikafka.cluster.losses.lost_batches import Loss
-    from minikafka.cluster.views.partition_state import Record
-    from minikafka.core.base.events import RecordsLost
+lazy from minikafka.cluster.losses.lost_batches import Loss
 
 
 class AckedLoss(NamedTuple):

@@ -9,14 +9,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Container
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import KafkaError
-
-if TYPE_CHECKING:
-    from minikafka.faults import CrashMode
-    from minikafka.sim.simulation import BrokerHost, Simulation
+from minikafka.faults import CrashMode
+lazy from minikafka.sim.simulation import BrokerHost, Simulation
 
 
 def _pick_broker_and_count_fault(simulation: Simulation, draws: Random) -> BrokerHost | None:

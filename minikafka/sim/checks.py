@@ -7,19 +7,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState, Record
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.records.batch import split_batches
 from minikafka.sim.acked_losses import first_acked_loss
 from minikafka.sim.rules.subjects import Problem
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.sim.model.partition_model import PartitionModel
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.sim.model.partition_model import PartitionModel
+lazy from minikafka.sim.simulation import Simulation
 
 UserCheck: TypeAlias = "Callable[[Simulation], str | None]"
 

@@ -33,6 +33,7 @@ from minikafka.sim.runner.timeline import format_timeline
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
 from minikafka.version import __version__
+lazy from minikafka.sim.picture.run_picture import render_run_as_html
 
 Scenario = Callable[[Simulation], Coroutine[Any, Any, Any]]
 
@@ -129,8 +130,6 @@ class Result:
         """
         if self.recorder is None:
             raise ValueError("a run with keep_trace=False has no picture")
-        from minikafka.sim.picture.run_picture import render_run_as_html
-
         heading = title or f"Seed {self.outcome.seed}"
         record = None
         if isinstance(self.error, Violation) and self.error.subject.offset >= 0:

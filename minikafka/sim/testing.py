@@ -25,6 +25,8 @@ from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import Scenario, run, run_scenario
 from minikafka.sim.situations import situations_declared_in, unreached_situations
 from minikafka.system import join_shell_command
+lazy from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
+lazy from minikafka.sim.reduction.shrinking import shrink_scenario
 
 
 class SimTestFailed(AssertionError):
@@ -104,8 +106,6 @@ class SimTest:
                     break
                 passed.append(report)
         if picture_file is not None:
-            from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
-
             run_seed_and_write_picture(job, wanted[0] if failed is None else failed.seed, picture_file)
         if failed is not None:
             again = replay_failed_seed(job, failed, timeline_lines=timeline_lines)
@@ -138,8 +138,6 @@ class SimTest:
             return ""
         if seconds is None:
             return "\n\nFor only the faults that it needs, add --sim-shrink."
-        from minikafka.sim.reduction.shrinking import shrink_scenario
-
         summary = shrink_scenario(job, failed_report, self.scenario, self.options, seconds=seconds, write_to=write_to)
         return f"\n\n{summary}"
 

@@ -9,6 +9,8 @@ import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
+lazy import shlex
+lazy import subprocess
 
 from minikafka.system.identity import IS_WINDOWS
 from minikafka.unpatched.files import Path, os
@@ -17,12 +19,8 @@ from minikafka.unpatched.files import Path, os
 def join_shell_command(words: Iterable[str]) -> str:
     """Return the words as a line for the shell of this system."""
     if not IS_WINDOWS:
-        import shlex
-
         return shlex.join(words)
-    from subprocess import list2cmdline
-
-    lines = (list2cmdline([word]) for word in words)
+    lines = (subprocess.list2cmdline([word]) for word in words)
     # cmd.exe and PowerShell read these characters outside of quotes.
     return " ".join(
         f'"{line}"' if '"' not in line and any(character in line for character in "&|<>^();") else line
@@ -89,8 +87,6 @@ def split_command(line: str) -> list[str]:
     Raises:
         ValueError: a quote is not closed.
     """
-    import shlex
-
     words = shlex.shlex(line, posix=True)
     words.whitespace_split = True
     words.commenters = ""

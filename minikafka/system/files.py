@@ -10,6 +10,8 @@ from contextlib import suppress
 from functools import cache
 from typing import Any
 
+lazy import psutil
+
 from minikafka.system.identity import IS_WINDOWS
 from minikafka.unpatched.files import Path, os, remove_tree
 from minikafka.unpatched.modules import new_instance_of_c_module
@@ -71,7 +73,7 @@ def user_state_folder() -> str | None:
 
 def user_temporary_folder(name: str) -> Path:
     """Return a path among the temporary files that is the same in all processes of this user."""
-    import tempfile
+    import tempfile  # pyfakefs loads copies of these two for each test
     from pathlib import Path
 
     if sys.platform != "win32":
@@ -224,6 +226,4 @@ def _is_same_file(descriptor: int, path: Path) -> bool:
 
 def has_rebooted_since_change(path: Path) -> bool:
     """Return True if the system has started after a file was last written."""
-    import psutil
-
     return float(psutil.boot_time()) > path.stat().st_mtime

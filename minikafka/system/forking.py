@@ -7,6 +7,7 @@ import socket
 import sys
 from collections.abc import Callable, Sequence
 from typing import Any
+lazy import ctypes
 
 from minikafka.system.identity import IS_LINUX
 from minikafka.unpatched.files import os
@@ -70,8 +71,6 @@ def disable_address_randomization() -> None:
 
     Sets of plain objects are ordered by address.
     """
-    import ctypes
-
     personality = getattr(ctypes.CDLL(None), "personality", None) if IS_LINUX else None
     if personality is None:
         return

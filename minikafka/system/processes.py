@@ -11,7 +11,10 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import subprocess
+
+lazy import psutil
 
 from minikafka.system.commands import (
     detached_popen_options,
@@ -21,12 +24,7 @@ from minikafka.system.commands import (
 from minikafka.system.identity import IS_LINUX, IS_WINDOWS
 from minikafka.unpatched.debuggers import debugger_follows_children, hide_new_processes_from_debugger
 from minikafka.unpatched.files import os
-
-if TYPE_CHECKING:
-    import subprocess
-
-    import psutil
-
+lazy from minikafka.unpatched import sockets
 
 EXIT_POLLS_MAX = 500
 """A killed process that has not ended after this many polls waits in the kernel, and is left."""
@@ -71,8 +69,6 @@ class ProcessFamily:
     """
 
     def __init__(self, number: int | None = None) -> None:
-        import psutil
-
         self.number = number or os.getpid() << 32 | next(_FAMILIES)
         self._mark = f"MINIKAFKA_FAMILY_{self.number}"
         self.variables = {self._mark: "1"}
@@ -103,8 +99,6 @@ class ProcessFamily:
 
         On Windows and macOS psutil also raises plain `OSError` for a process that is ending.
         """
-        import psutil
-
         return suppress(psutil.Error, OSError)
 
     def start(self, command: Sequence[str], environment: Mapping[str, str], **options: Any) -> subprocess.Popen[Any]:
@@ -117,10 +111,8 @@ class ProcessFamily:
         Raises:
             OSError: the system cannot start it.
         """
-        from subprocess import Popen
-
         words = resolve_command(command, environment, options.get("cwd"))
-        process = Popen(words, env={**environment, **self.variables}, **self.options, **options)
+        process = subprocess.Popen(words, env={**environment, **self.variables}, **self.options, **options)
         self.track_root_process(process.pid)
         return process
 
@@ -132,15 +124,11 @@ class ProcessFamily:
         Before a `preexec_fn`, Python runs all fork handlers, and finalizes the objects of other threads.
         Setting the limit after the start would miss an early child. So a new interpreter sets it.
         """
-        from subprocess import DEVNULL, Popen
-
-        from minikafka.unpatched import sockets
-
         options |= detached_popen_options()
         if not self.options:
-            return self.start(command, environment, stdin=DEVNULL, **options)
+            return self.start(command, environment, stdin=subprocess.DEVNULL, **options)
         if debugger_follows_children() and is_python_program(command[0], environment, options.get("cwd")):
-            return self._start_and_set_limit(command, environment, stdin=DEVNULL, **options)
+            return self._start_and_set_limit(command, environment, stdin=subprocess.DEVNULL, **options)
         words = [os.fsencode(word) for word in command]
         variables = {os.fsencode(name): os.fsencode(text) for name, text in {**environment, **self.variables}.items()}
         ours, theirs = sockets.socket.socketpair()
@@ -150,7 +138,7 @@ class ProcessFamily:
                     end.settimeout(None)  # a test may have set a default
                 python = [sys.executable, "-S", "-P", "-c", _SET_LIMIT_AND_EXECUTE]
                 own_variables = {**os.environ, **self.variables, "PYTHONPATH": ""}
-                process = Popen(python, env=own_variables, stdin=theirs.fileno(), **options)
+                process = subprocess.Popen(python, env=own_variables, stdin=theirs.fileno(), **options)
             self.track_root_process(process.pid)
             ours.sendall(marshal.dumps((self.number, words, variables)))
             error = ours.recv(io.DEFAULT_BUFFER_SIZE)
@@ -167,9 +155,7 @@ class ProcessFamily:
 
         The debugger holds a Python program before its first line, so the limit comes in time.
         """
-        from subprocess import Popen
-
-        process = Popen(command, env={**environment, **self.variables}, **options)
+        process = subprocess.Popen(command, env={**environment, **self.variables}, **options)
         self.track_root_process(process.pid)
         if sys.platform == "linux":
             import resource
@@ -180,21 +166,15 @@ class ProcessFamily:
 
     def ignore_existing_processes(self) -> None:
         """Before the start of a short command, exclude all current processes from its searches."""
-        import psutil
-
         self._foreign.update(psutil.pids())
 
     def track_root_process(self, pid: int) -> None:
         """Store the first process."""
-        import psutil
-
         with self.suppress_exited_process_errors():
             self._first = self.known[pid] = psutil.Process(pid)
 
     def processes(self) -> list[psutil.Process]:
         """Return the processes that have not ended."""
-        import psutil
-
         numbers = psutil.pids()
         self._foreign.intersection_update(numbers)
         for number in numbers:
@@ -300,7 +280,6 @@ def tcp_connections(process: psutil.Process) -> Any:
 
 def has_tcp_port(pid: int, port: int) -> bool:
     """Return True if a process or one of its descendants has a TCP socket with this local port."""
-    import psutil
 
     def has_port(process: psutil.Process) -> bool:
         with ProcessFamily.suppress_exited_process_errors():

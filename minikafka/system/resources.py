@@ -11,6 +11,8 @@ import sys
 from contextlib import suppress
 from typing import Any
 
+lazy import psutil
+
 from minikafka.system.identity import IS_WINDOWS
 from minikafka.unpatched.files import Path, os
 
@@ -49,6 +51,4 @@ def physical_memory_bytes() -> int:
     if sys.platform == "linux":
         return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
     else:
-        import psutil
-
         return int(psutil.virtual_memory().total)

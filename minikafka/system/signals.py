@@ -11,14 +11,10 @@ import threading
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from types import FrameType
-from typing import TYPE_CHECKING
+lazy import subprocess
 
 from minikafka.system.identity import IS_WINDOWS
 from minikafka.unpatched.files import os
-
-if TYPE_CHECKING:
-    import subprocess
-
 
 HAS_SIGTERM = not IS_WINDOWS
 """False on Windows, where a program cannot handle the SIGTERM of another process."""

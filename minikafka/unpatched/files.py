@@ -13,7 +13,7 @@ import os as _os
 import pathlib
 from contextlib import suppress
 from types import FunctionType, ModuleType, SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any  # noqa: TID251 - mypy sees the originals
 
 from minikafka.unpatched.functions import with_globals
 

@@ -16,13 +16,31 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from importlib.machinery import BuiltinImporter, ExtensionFileLoader, ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import module_from_spec
-from types import ModuleType
+from types import LazyImportType, ModuleType
 from typing import Any
 
 _BROKER_PARTS = ("broker", "cluster", "core", "faults", "schema_registry", "system", "unpatched")
 """The other parts use the file system as the test sees it, so pyfakefs must be able to reload them."""
 
 _this_thread = _local()
+
+
+def hide_lazy_names(namespace: dict[str, Any], listed: Sequence[str] | None = None) -> None:
+    """Leave a module's unresolved lazy imports out of its `dir` once freezegun is loaded.
+
+    freezegun reads each listed name of each module, which would import the whole package.
+
+    Args:
+        namespace: the globals of the module.
+        listed: the names for `dir`; the default is all of them.
+    """
+
+    def list_names() -> list[str]:
+        is_scanned = "freezegun" in sys.modules
+        values = namespace.copy()
+        return [name for name in listed or values if not (is_scanned and type(values[name]) is LazyImportType)]
+
+    namespace["__dir__"] = list_names
 
 
 class _ModuleKeeper:
@@ -53,12 +71,15 @@ class _ModuleKeeper:
             return ModuleSpec(name, self, loader_state=self._kept[name].__spec__)  # type: ignore[arg-type]
         is_kept = f"{name}.".startswith(self._prefixes)
         spec = PathFinder.find_spec(name, path) if is_kept or name.startswith("minikafka.") else None
-        if is_kept and spec is not None and isinstance(spec.loader, SourceFileLoader | ExtensionFileLoader):
+        if spec is not None and isinstance(spec.loader, SourceFileLoader | ExtensionFileLoader):
             execute = spec.loader.exec_module
 
             def execute_and_keep(module: ModuleType) -> None:
+                if name.startswith("minikafka."):
+                    hide_lazy_names(vars(module))
                 execute(module)
-                self._kept[name] = module
+                if is_kept:
+                    self._kept[name] = module
 
             vars(spec.loader)["exec_module"] = execute_and_keep
         return spec

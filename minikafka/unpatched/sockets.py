@@ -9,7 +9,7 @@ from __future__ import annotations
 import _socket
 import socket as _replaceable
 from types import BuiltinFunctionType, SimpleNamespace
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any, Self  # noqa: TID251 - mypy sees the originals
 
 from minikafka.unpatched.functions import with_globals
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import _ssl
 import ssl
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING  # noqa: TID251 - mypy sees the originals
 
 __all__ = ["SSLContext"]
 

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.support.external import ExternalCluster, external_bootstrap
 from tests.support.workload import PARTITIONS, check_replicas
+lazy from minikafka import Cluster
 
-if TYPE_CHECKING:
-    from minikafka import Cluster
-
-    AnyCluster = Cluster | ExternalCluster
+type AnyCluster = Cluster | ExternalCluster
 
 
 @pytest.fixture(scope="module")
@@ -23,8 +20,6 @@ def cluster() -> Iterator[AnyCluster]:
     if addresses is not None:
         yield ExternalCluster(addresses)
         return
-    from minikafka import Cluster
-
     with Cluster(brokers=3) as fresh:
         yield fresh
 

@@ -20,13 +20,10 @@ def test_each_type_of_the_reference_can_be_imported():
 
 
 @pytest.mark.parametrize("package", [minikafka, sim])
-def test_type_checkers_see_the_same_names_as_python(package):
+def test_each_public_name_is_a_lazy_import(package):
     statements = ast.parse(inspect.getsource(package)).body
-    assert "__getattr__" not in [node.name for node in statements if isinstance(node, ast.FunctionDef)]
-    imports = next(node.body for node in statements if isinstance(node, ast.If))
-    seen = {each.name: node.module for node in imports for each in node.names}
-    assert seen == vars(package)["_HOMES"]
-    assert set(package.__all__) - {"__version__"} == set(seen)
+    imports = [node for node in statements if isinstance(node, ast.ImportFrom) and node.is_lazy]
+    assert {each.name for node in imports for each in node.names} == set(package.__all__) - {"__version__"}
 
 
 @pytest.mark.parametrize("package", [minikafka, sim, faults])

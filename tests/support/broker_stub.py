@@ -10,20 +10,22 @@ import asyncio
 import uuid
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from minikafka.broker.apis.registry import REGISTERED
+from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.client_telemetry import ClientTelemetry
 from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistry
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
-from minikafka.broker.coordinators.transaction_registry import TransactionCoordinatorRegistry
+from minikafka.broker.coordinators.transaction_registry import ProducerIdManager, TransactionCoordinatorRegistry
 from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
 from minikafka.broker.memory_limit import MemoryLimit
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.broker.replicas.replica_manager import ReplicaManager
+from minikafka.broker.services import BrokerServices, Channels
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_state import ShareGroupState
 from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
@@ -51,12 +53,7 @@ from minikafka.core.wire.shapes import build_request, build_response
 from minikafka.core.wire.versions import SERVED
 from tests.support.builders import quorum_machine
 from tests.support.manual_clock import ManualClock
-
-if TYPE_CHECKING:
-    from minikafka.broker.background_work import BackgroundWork
-    from minikafka.broker.broker import Broker
-    from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
-    from minikafka.broker.services import BrokerServices, Channels
+lazy from minikafka.broker.broker import Broker
 
 __all__ = ["BrokerStub", "code", "registered"]
 

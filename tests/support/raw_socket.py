@@ -9,14 +9,12 @@ from __future__ import annotations
 import socket
 import struct
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Self
+from typing import Any, Self
 
 from tests.conformance.batches import batch
 from tests.conformance.raw_client import ConnectionClosedError, RawClient, frame
 from tests.support.patience import PATIENCE_S
-
-if TYPE_CHECKING:
-    from minikafka import Cluster
+lazy from minikafka import Cluster
 
 __all__ = ["Bystander", "closes", "fetch", "header", "leader_address", "produce", "touch"]
 

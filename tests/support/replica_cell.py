@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.clients.history import ClientHistory
@@ -40,9 +40,7 @@ from minikafka.core.wire.produce import ProducePartition, ProduceRequest, Produc
 from minikafka.core.wire.versions import ApiKey
 from tests.support.builders import batch_of
 from tests.support.manual_loop import ManualLoop
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
+lazy from minikafka.broker.broker import Broker
 
 __all__ = ["Cell", "Member", "asked", "by_id", "topic_id", "watch_reads"]
 

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import struct
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from minikafka import Cluster
+lazy from minikafka import Cluster
 
 __all__ = ["CODECS", "PARTITIONS", "RECORDS", "check_replicas", "expected_by_partition", "stored_codecs", "value_of"]
 

@@ -28,6 +28,7 @@ from minikafka.sim.runner.replay import Replay, format_last_events, hash_seed_wa
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.system import join_shell_command
 from tests.trials.written_trial import shrink_trial
+lazy from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
 
 PROGRAM = "python -m tests.trials"
 ONE = f"{PROGRAM} one"
@@ -114,8 +115,6 @@ def simulate_seed_range(
     if scheduler is None:
         reports = run_seeds(job, range(first, end), jobs=jobs)
     else:
-        from minikafka.sim.runner.dask_seeds import run_seeds_on_dask  # importing Dask is slow
-
         reports = run_seeds_on_dask(job, range(first, end), scheduler)
     with (
         translate_simulation_errors(SWEEP),

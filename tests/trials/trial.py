@@ -261,7 +261,7 @@ def _select_client_faults(
 
 def _import_client_libraries() -> None:
     # Import before the run, which replaces clocks and random numbers only in loaded modules.
-    import aiokafka  # noqa: F401
+    import aiokafka  # noqa: F401, PLC0415
 
     warm_up_simulator()
 

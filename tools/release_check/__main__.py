@@ -9,6 +9,7 @@ from collections import Counter
 from tools.release_check.record import ROOT, read_record
 from tools.release_check.running import run_steps, states_of
 from tools.release_check.steps import all_steps
+lazy from tools import gen_docs
 
 
 def main() -> int:
@@ -34,8 +35,6 @@ def main() -> int:
             print("Interrupted. Run the same command to continue.", file=sys.stderr)
             return 130
         finally:
-            from tools import gen_docs  # slow to import, and --status does not need it
-
             gen_docs.main([])
     states = states_of(chosen, ROOT)
     record = read_record(ROOT)

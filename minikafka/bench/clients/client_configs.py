@@ -13,6 +13,8 @@ from importlib import import_module
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
+lazy import confluent_kafka
+
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, ProducerPlan
 from minikafka.cluster.client.values import partition_for_key
 from minikafka.core.base.extras import install_instruction
@@ -270,12 +272,10 @@ def setting_names_of(plan: ClientPlan) -> Collection[str]:
 
 def _validate_with_librdkafka(name: str, value: Any) -> None:
     """Raise ValueError if librdkafka rejects a setting."""
-    from confluent_kafka import KafkaException, Producer
-
     try:
         # The unknown second setting keeps librdkafka from creating a real producer.
-        Producer({name: value, "the.end": ""})
-    except KafkaException as error:
+        confluent_kafka.Producer({name: value, "the.end": ""})
+    except confluent_kafka.KafkaException as error:
         text = error.args[0].str()
         if "the.end" not in text:
             # librdkafka recognizes some settings of Java, only to refuse them.

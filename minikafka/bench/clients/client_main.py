@@ -21,6 +21,7 @@ from minikafka.bench.clients.client_configs import build_client_config
 from minikafka.bench.clients.consuming import ConsumingMember
 from minikafka.bench.clients.events import ClientControl, ClientEvent, ClientFailure, ClientTask
 from minikafka.bench.clients.producing import ScheduledProducer
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 
 async def run_client(task: ClientTask, control: ClientControl) -> None:
@@ -45,8 +46,6 @@ def _connection_settings(task: ClientTask, client: str) -> dict[str, Any]:
     if task.login is None:
         name = "bootstrap.servers" if client == "confluent-kafka" else "bootstrap_servers"
         return {name: task.servers}
-    from minikafka.cluster.client.client_security import ClientSecurity
-
     return ClientSecurity(task.login).client_settings(client, task.servers)
 
 

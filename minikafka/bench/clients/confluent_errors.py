@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+lazy import confluent_kafka
+
 
 class ConfluentClient:
     """A producer or a consumer whose methods raise only subclasses of `Exception`.
@@ -17,15 +19,13 @@ class ConfluentClient:
         self._client = client
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
-        from confluent_kafka import KafkaError, KafkaException
-
         method = getattr(self._client, name)
 
         def call(*arguments: object, **keywords: object) -> Any:
             try:
                 return method(*arguments, **keywords)
-            except KafkaError as error:  # type: ignore[misc]
-                failure = KafkaException(error)
+            except confluent_kafka.KafkaError as error:  # type: ignore[misc]
+                failure = confluent_kafka.KafkaException(error)
             raise failure
 
         # `produce` serves no callbacks, and is called for each record.

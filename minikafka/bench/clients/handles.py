@@ -7,7 +7,7 @@ import os
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from msgspec import DecodeError, json
 
@@ -15,9 +15,7 @@ from minikafka.bench.clients.client_main import run_client
 from minikafka.bench.clients.events import ClientControl, ClientEvent, ClientTask
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.harness.child_process import ChildProcess
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.hosts import Host
+lazy from minikafka.sim.engine.hosts import Host
 
 _EVENTS = json.Decoder(list[ClientEvent])
 

@@ -7,6 +7,10 @@ import sys
 from collections.abc import Callable, Iterable
 from typing import Any, TypeAlias
 
+lazy import aiokafka
+lazy import confluent_kafka
+lazy import kafka
+
 from minikafka.bench.clients.confluent_errors import ConfluentClient
 from minikafka.bench.clients.events import ClientEvent, ClientReady, Revoked, parse_producer_and_record_number
 
@@ -110,9 +114,9 @@ def _flatten_batches(batches: dict[Any, list[Any]]) -> PolledRecords:
 
 class _ConfluentReader(GroupReader):
     async def start(self) -> None:
-        from confluent_kafka import Consumer
-
-        self._consumer = ConfluentClient(Consumer({**self._config, "on_commit": self._on_commit_response}))
+        self._consumer = ConfluentClient(
+            confluent_kafka.Consumer({**self._config, "on_commit": self._on_commit_response})
+        )
         self._consumer.subscribe([self._topic], self._on_assign, self._on_revoke)
 
     async def poll(self, max_records: int) -> PolledRecords:
@@ -136,9 +140,7 @@ class _ConfluentReader(GroupReader):
             self._consumer.store_offsets(offsets=self._to_client_offsets(taken))
 
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
-        from confluent_kafka import TopicPartition
-
-        return [TopicPartition(self._topic, *position) for position in positions.items()]
+        return [confluent_kafka.TopicPartition(self._topic, *position) for position in positions.items()]
 
     async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         self._consumer.commit(offsets=offsets, asynchronous=not synchronous)
@@ -154,19 +156,15 @@ class _ConfluentReader(GroupReader):
 
 class _KafkaPythonReader(GroupReader):
     async def start(self) -> None:
-        from kafka import ConsumerRebalanceListener, KafkaConsumer
-
-        self._consumer = KafkaConsumer(**self._config)
-        self._subscribe(ConsumerRebalanceListener)
+        self._consumer = kafka.KafkaConsumer(**self._config)
+        self._subscribe(kafka.ConsumerRebalanceListener)
 
     async def poll(self, max_records: int) -> PolledRecords:
         return _flatten_batches(self._consumer.poll(timeout_ms=POLL_S * 1000, max_records=max_records))
 
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
-        from kafka import OffsetAndMetadata, TopicPartition
-
         return {
-            TopicPartition(self._topic, number): OffsetAndMetadata(offset, "", -1)
+            kafka.TopicPartition(self._topic, number): kafka.OffsetAndMetadata(offset, "", -1)
             for number, offset in positions.items()
         }
 
@@ -185,11 +183,9 @@ class _KafkaPythonReader(GroupReader):
 
 class _AiokafkaReader(GroupReader):
     async def start(self) -> None:
-        from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
-
-        self._consumer = AIOKafkaConsumer(**self._config)
+        self._consumer = aiokafka.AIOKafkaConsumer(**self._config)
         self._commits: dict[asyncio.Task[None], None] = {}
-        self._subscribe(ConsumerRebalanceListener)
+        self._subscribe(aiokafka.ConsumerRebalanceListener)
         await self._consumer.start()
 
     async def poll(self, max_records: int) -> PolledRecords:
@@ -197,9 +193,7 @@ class _AiokafkaReader(GroupReader):
         return _flatten_batches(await self._consumer.getmany(timeout_ms=POLL_S * 1000, max_records=max_records))
 
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
-        from aiokafka import TopicPartition
-
-        return {TopicPartition(self._topic, number): at for number, at in positions.items()}
+        return {aiokafka.TopicPartition(self._topic, number): at for number, at in positions.items()}
 
     async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         if synchronous:

@@ -9,6 +9,11 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, TypeAlias
 
+lazy import aiokafka
+lazy import aiokafka.partitioner
+lazy import confluent_kafka
+lazy import kafka
+
 from minikafka.bench.clients.client_configs import is_transactional
 from minikafka.bench.clients.confluent_errors import ConfluentClient
 from minikafka.bench.clients.events import COMMITTING, QUEUEING
@@ -69,9 +74,9 @@ class RecordSender:
 
 class _ConfluentSender(RecordSender):
     async def start(self) -> None:
-        from confluent_kafka import Producer
-
-        self._producer = ConfluentClient(Producer({**self._config, "on_delivery": self._on_delivery_report}))
+        self._producer = ConfluentClient(
+            confluent_kafka.Producer({**self._config, "on_delivery": self._on_delivery_report})
+        )
         self._producer.list_topics(self._topic, timeout=60)
         if is_transactional(self._plan):
             self._producer.init_transactions()
@@ -110,9 +115,7 @@ class _ConfluentSender(RecordSender):
 
 class _KafkaPythonSender(RecordSender):
     async def start(self) -> None:
-        from kafka import KafkaProducer
-
-        self._producer = KafkaProducer(**self._config)
+        self._producer = kafka.KafkaProducer(**self._config)
         self._producer.partitions_for(self._topic)
         if is_transactional(self._plan):
             self._producer.init_transactions()
@@ -137,11 +140,8 @@ class _KafkaPythonSender(RecordSender):
 
 class _AiokafkaSender(RecordSender):
     async def start(self) -> None:
-        from aiokafka import AIOKafkaProducer
-        from aiokafka.partitioner import DefaultPartitioner
-
-        self._default_partitioner = DefaultPartitioner()
-        self._producer = AIOKafkaProducer(**self._config | {"partitioner": self._choose_partition})
+        self._default_partitioner = aiokafka.partitioner.DefaultPartitioner()
+        self._producer = aiokafka.AIOKafkaProducer(**self._config | {"partitioner": self._choose_partition})
         await self._producer.start()
         await self._producer.partitions_for(self._topic)
 

@@ -36,6 +36,7 @@ from minikafka.cluster.cluster_config import first_broker_id
 from minikafka.core.base.placeholders import reject_unknown_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CLIENTS
+lazy from minikafka.broker.requests.fault_rule import FaultRule
 
 _OWN_KEYS = [name for name in FaultStep.__struct_fields__ if name != "arguments"]
 _BY_PROTOCOL = ("wait", "join", "move_leader", "elect_leader", "move_coordinator", "reassign", "set_config")
@@ -186,8 +187,6 @@ class _FaultChecker:
         return [name for plan in plans for name in initial_member_client_ids(plan)] or [text]
 
     def _check_request_fault(self, step: FaultStep, path: KeyPath) -> None:
-        from minikafka.broker.requests.fault_rule import FaultRule
-
         given = step.arguments
         parts: dict[str, Any] = {name: given.get(name) for name in ("topic", "partition", "group")}
         with attribute_errors_to((*path, "do")):

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapp
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.results import RoleChange
@@ -30,10 +30,7 @@ from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.client_security import ClientSecurity
-
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 TIMEOUT_S = 120.0
 """The time limit of each wait for the cluster. Brokers start slowly on a busy machine."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from minikafka.bench.clients.events import OTHERS, parse_producer_and_record_number
 from minikafka.bench.experiment import Experiment
@@ -17,6 +17,7 @@ from minikafka.bench.run.admin_requests import INITIAL_VALUE
 from minikafka.bench.run.command_losses import CommandCount, CommandLosses
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.broker.clients.refusals import Overtaking, content_of
+from minikafka.broker.clients.write import Write
 from minikafka.broker.clients.writes import OVERTAKINGS_MAX
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.client.cluster_connections import CLIENT_ID
@@ -27,9 +28,6 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import format_count
 from minikafka.core.records.record_parser import DecodedRecord
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Write
 
 _RESENT = {
     "unacknowledged": "a command sent a write again that was stored, but not acknowledged",

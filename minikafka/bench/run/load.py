@@ -8,7 +8,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from minikafka.bench.clients.client_configs import client_setting_value, initial_member_client_ids
 from minikafka.bench.clients.events import (
@@ -38,10 +37,8 @@ from minikafka.bench.run.phases import Phases
 from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
-
-if TYPE_CHECKING:
-    from minikafka.faults import Fault
-    from minikafka.sim.simulation import Simulation
+from minikafka.faults import Fault
+lazy from minikafka.sim.simulation import Simulation
 
 _POLL_S = 0.02
 _NOTES_MAX = 50

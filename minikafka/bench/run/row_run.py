@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from minikafka.bench.clients.producing import FLUSH_S
 from minikafka.bench.experiment import Experiment, ExperimentFailed, ProducerPlan
@@ -53,9 +53,9 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.config.values import format_config_value
 from minikafka.system import cpu_wait_seconds_by_thread
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka import sim
+lazy from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.sim.simulation import Simulation
 
 Progress: TypeAlias = Callable[[str | list[str]], None]
 """Gets what happens now, or the list of the open changes of a user's cluster."""
@@ -93,8 +93,6 @@ def run_virtually(
         observe: gets the simulation first. The simulator then also checks the brokers' own rules.
     """
     import_module("aiokafka")  # the simulator adapts only what is imported before the run
-    from minikafka import sim
-
     plan = experiment.cluster
     rows: list[ExperimentRow] = []
 
@@ -132,8 +130,6 @@ class _ExperimentRun:
     ) -> None:
         security = None
         if cluster.login is not None:
-            from minikafka.cluster.client.client_security import ClientSecurity
-
             security = ClientSecurity(cluster.login)
         self._experiment = experiment
         self._cluster = cluster

@@ -7,8 +7,6 @@ which accepts or rejects each resource as a whole. Counterpart: kafka.server.Con
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeAlias
-
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT, is_for_own_controller
 from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.context import RequestContext
@@ -22,11 +20,10 @@ from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE, BROKER_R
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_request, field_or_default
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.core.metadata.broker_configs import configs_after_change
+lazy from minikafka.core.wire.request_types import AlterConfigsRequest, IncrementalAlterConfigsRequest
 
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterConfigsRequest, IncrementalAlterConfigsRequest
-
-    _ConfigsRequest: TypeAlias = AlterConfigsRequest | IncrementalAlterConfigsRequest
+type _ConfigsRequest = AlterConfigsRequest | IncrementalAlterConfigsRequest
 
 
 def configs_error_response(request: _ConfigsRequest, error: KafkaError, version: int) -> Shape:
@@ -84,8 +81,6 @@ def _check_stores(resource: ConfigResource, context: RequestContext, *, replaces
     broker = context.broker
     if (resource.resource_type, resource.name) != (BROKER_RESOURCE, str(broker.node_id)):
         return None
-    from minikafka.core.metadata.broker_configs import configs_after_change
-
     try:
         for check in broker.store_checks:
             check(configs_after_change(broker.image, resource, replaces_all=replaces_all))

@@ -11,7 +11,7 @@ from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.registry import REGISTERED, CloseConnection, Registration
 from minikafka.broker.broker import Broker
@@ -25,18 +25,16 @@ from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError, QuorumDataLost
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.wire.codec import RequestHeader, decode_header, decode_request, encode_response
-from minikafka.core.wire.primitives import FrameError
+from minikafka.core.wire.primitives import Buffer, FrameError
+from minikafka.core.wire.produce import ProduceRequest
 from minikafka.core.wire.releases import RELEASES, Release, get_release
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.similar_produce import SimilarProduceDecoder
 from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.unpatched import asyncio
-
-if TYPE_CHECKING:
-    from minikafka.broker.apis.fault_injection import FaultInjector, FaultyRequest
-    from minikafka.broker.requests.fault_rules import ActiveFault
-    from minikafka.core.wire.primitives import Buffer
-    from minikafka.core.wire.produce import ProduceRequest
+lazy from minikafka.broker.apis.fault_injection import FaultInjector, FaultyRequest
+lazy from minikafka.broker.apis.k18_api_versions import unsupported_version_response
+lazy from minikafka.broker.requests.fault_rules import ActiveFault
 
 logger = BrokerLogger(__name__)
 
@@ -365,9 +363,6 @@ class Dispatcher:
 
     def _get_fault_injector(self) -> FaultInjector:
         if self._injector is None:
-            # Imported with the first fault rule.
-            from minikafka.broker.apis.fault_injection import FaultInjector
-
             assert self._traffic.rules is not None
             self._injector = FaultInjector(self._broker, self._traffic.rules, self._run_without_faults)
         return self._injector
@@ -378,8 +373,6 @@ class Dispatcher:
         """Return the request with the faults to inject, or None if no rule fires."""
         if self._traffic.rules is None or not self._traffic.rules.active:
             return None
-        from minikafka.broker.apis.fault_injection import FaultyRequest
-
         injection = self._get_fault_injector().choose_faults(registration.key, request, context.client_id)
         if injection is None:
             return None
@@ -629,9 +622,6 @@ class Dispatcher:
                 reason += f'; use another release of the client, or version="{other}"'
             slot.close_for_client_error(reason, frame)
             return
-        # Imported here because a cluster that no client connects to does not need it.
-        from minikafka.broker.apis.k18_api_versions import unsupported_version_response
-
         response = build_response(ApiKey.API_VERSIONS, 0, unsupported_version_response(self._release))
         slot.set_response(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
 

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any, TypeAlias
 
 from msgspec import structs
 
@@ -31,10 +31,8 @@ from minikafka.core.wire.codec import RequestHeader
 from minikafka.core.wire.message_fields import replace_fields, with_throttle_ms
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.broker.net.connection import Connection
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.broker.net.connection import Connection
 
 # Kafka answers these requests with errors per partition or topic. Their responses have no error
 # for the whole request, or only one that clients expect in rare cases.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any
 
 from minikafka.broker.apis.permissions import (
     NOT_ASKED,
@@ -28,11 +28,9 @@ from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
+lazy from minikafka.core.wire.request_types import ConsumerGroupDescribeRequest, ShareGroupDescribeRequest
 
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ConsumerGroupDescribeRequest, ShareGroupDescribeRequest
-
-    _DescribeRequest: TypeAlias = ConsumerGroupDescribeRequest | ShareGroupDescribeRequest
+type _DescribeRequest = ConsumerGroupDescribeRequest | ShareGroupDescribeRequest
 
 
 def check_group_id(group_id: str) -> None:

@@ -67,6 +67,7 @@ from minikafka.core.wire.produce import (
     ProduceTopicResult,
 )
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.broker.apis.old_formats import up_convert_request
 
 PRODUCE_WITH_BATCHES = 3
 """The first version whose records are batches of format v2."""
@@ -124,8 +125,6 @@ def produce(request: ProduceRequest, context: RequestContext) -> _Answer:
     if context.authorizer is not None:
         return _authorize_and_produce(request, context)
     if context.api_version < PRODUCE_WITH_BATCHES:
-        from minikafka.broker.apis.old_formats import up_convert_request
-
         up_convert_request(request)
     transactional_id = request.transactional_id
     if transactional_id is None:

@@ -55,6 +55,9 @@ from minikafka.core.wire.fetch import (
     FetchTopicResponse,
 )
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.broker.apis.old_formats import down_convert_response
+lazy from minikafka.broker.apis.permissions import unauthorized_topics
+lazy from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 
 RACK_VERSION = 11
 TOPIC_ID_VERSION = 13
@@ -91,8 +94,6 @@ def _error_response(request: FetchRequest, error: KafkaError, version: int) -> F
 def fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | Deferred[FetchResponse]:
     """Read the requested partitions; wait if there is too little."""
     if context.api_version < FETCH_WITH_BATCHES:
-        from minikafka.broker.apis.old_formats import down_convert_response
-
         return down_convert_response(_fetch(request, context), context.api_version)
     return _fetch(request, context)
 
@@ -249,10 +250,6 @@ def _mark_unauthorized_partitions(
 
     Each request checks all partitions of its session again, because permissions change.
     """
-    # Imported here because few clusters have an authorizer.
-    from minikafka.broker.apis.permissions import unauthorized_topics
-    from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-
     targets = requested if session is None else session.targets
     refused: Collection[str | None] = ()
     if request.replica_id < 0:

@@ -32,8 +32,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.clients.connections import LogEdge, Lookup
 from minikafka.broker.context import RequestContext
@@ -46,10 +44,7 @@ from minikafka.core.log.timestamps import TimestampOffset, offset_for_timestamp,
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ListOffsetsRequest
-
+lazy from minikafka.core.wire.request_types import ListOffsetsRequest
 
 _LATEST = -1
 _EARLIEST = -2

@@ -26,7 +26,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.auto_topics import create_missing_topics
 from minikafka.broker.apis.permissions import (
@@ -50,10 +50,7 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.codec import with_cached_encoding
 from minikafka.core.wire.shapes import Shape, build_response, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import MetadataRequest
-
+lazy from minikafka.core.wire.request_types import MetadataRequest
 
 # From this number of partitions on, a response is kept for the next client.
 _LARGE = 200

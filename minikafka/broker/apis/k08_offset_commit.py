@@ -22,7 +22,6 @@ Versions
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response
 from minikafka.broker.apis.registry import api_handler
@@ -32,10 +31,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import OffsetCommitRequest
-
+lazy from minikafka.core.wire.request_types import OffsetCommitRequest
 
 _NO_GENERATION = -1
 _EPOCHS_FROM = 9

@@ -22,7 +22,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.apis.namesakes import wait_for_namesakes
 from minikafka.broker.apis.registry import api_handler
@@ -35,12 +34,10 @@ from minikafka.core.groups.records.group_records import CommittedOffset
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.core.wire.request_types import OffsetFetchRequest
 
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import OffsetFetchRequest
-
-    # Up to version 7, and from version 8 on.
-    _RequestedTopic: TypeAlias = OffsetFetchRequest.Topic | OffsetFetchRequest.Topics
+# Up to version 7, and from version 8 on.
+type _RequestedTopic = OffsetFetchRequest.Topic | OffsetFetchRequest.Topics
 
 
 _NO_EPOCH = -1

@@ -21,7 +21,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.auto_topics import create_missing_topics
 from minikafka.broker.apis.registry import api_handler, error_fields
@@ -33,10 +33,7 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType, authorization_failed_error
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import FindCoordinatorRequest
-
+lazy from minikafka.core.wire.request_types import FindCoordinatorRequest
 
 _GROUP = 0
 _TRANSACTION = 1

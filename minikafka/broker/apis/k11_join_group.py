@@ -19,8 +19,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import (
     check_group_id,
     describable_topic_filter,
@@ -37,10 +35,7 @@ from minikafka.core.groups.state.classic_group import CONSUMER_PROTOCOL_TYPE, su
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import JoinGroupRequest
-
+lazy from minikafka.core.wire.request_types import JoinGroupRequest
 
 # Kafka checks these before it looks up the group, and then returns the member id.
 _BY_FORM = (ErrorCode.INVALID_GROUP_ID, ErrorCode.INVALID_SESSION_TIMEOUT)

@@ -11,22 +11,18 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import check_group_id, report_unknown_assignment, track_member_connection
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
+from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import Heartbeat
+from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.base.decisions import Decision, Moment
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.core.wire.request_types import HeartbeatRequest
+lazy from minikafka.core.wire.request_types import HeartbeatRequest
 
 
 def _error_response(request: HeartbeatRequest, error: KafkaError, version: int) -> Shape:

@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
@@ -23,9 +21,7 @@ from minikafka.core.groups.group_commands import REASON_CHARACTERS_MAX, LeaveGro
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import LeaveGroupRequest
+lazy from minikafka.core.wire.request_types import LeaveGroupRequest
 
 
 @api_handler(ApiKey.LEAVE_GROUP, on_error=error_code_response)

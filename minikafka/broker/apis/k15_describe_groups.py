@@ -13,8 +13,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import NOT_ASKED, authorized_operations_field, check_permission
 from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext
@@ -24,9 +22,7 @@ from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeGroupsRequest
+lazy from minikafka.core.wire.request_types import DescribeGroupsRequest
 
 
 def _error_response(request: DescribeGroupsRequest, error: KafkaError, version: int) -> Shape:

@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
@@ -21,9 +19,7 @@ from minikafka.core.groups.group_commands import ListedGroup
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ListGroupsRequest
+lazy from minikafka.core.wire.request_types import ListGroupsRequest
 
 
 @api_handler(ApiKey.LIST_GROUPS, on_error=error_code_response)

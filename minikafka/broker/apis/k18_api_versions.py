@@ -25,7 +25,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
@@ -34,10 +34,7 @@ from minikafka.core.base.ids import Offset
 from minikafka.core.wire.releases import Release, get_release
 from minikafka.core.wire.shapes import Shape, build_response, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ApiVersionsRequest
-
+lazy from minikafka.core.wire.request_types import ApiVersionsRequest
 
 # The valid form of a client software name and version (KIP-511).
 _SOFTWARE = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?")

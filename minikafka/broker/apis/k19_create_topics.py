@@ -24,7 +24,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.permissions import unauthorized_topics
@@ -36,9 +35,7 @@ from minikafka.core.metadata.controller_commands import ConfigEntry, CreateTopic
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import CreateTopicsRequest
+lazy from minikafka.core.wire.request_types import CreateTopicsRequest
 
 
 def _error_response(request: CreateTopicsRequest, error: KafkaError, version: int) -> Shape:

@@ -17,7 +17,6 @@ Versions
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.registry import api_handler
@@ -28,9 +27,7 @@ from minikafka.core.metadata.controller_commands import DeletedTopic, DeleteTopi
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DeleteTopicsRequest
+lazy from minikafka.core.wire.request_types import DeleteTopicsRequest
 
 
 def _error_response(request: DeleteTopicsRequest, error: KafkaError, version: int) -> Shape:

@@ -14,8 +14,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -27,9 +25,7 @@ from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results, group_entries_by_topic, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DeleteRecordsRequest
+lazy from minikafka.core.wire.request_types import DeleteRecordsRequest
 
 
 def _partition_result(index: int, code: ErrorCode, low_watermark: Offset = NO_OFFSET) -> Shape:

@@ -17,8 +17,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -28,9 +26,7 @@ from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_
 from minikafka.core.transactions.transaction_commands import InitProducerId, ProducerIdentity
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import InitProducerIdRequest
+lazy from minikafka.core.wire.request_types import InitProducerIdRequest
 
 
 def _error_response(request: InitProducerIdRequest, error: KafkaError, version: int) -> Shape:

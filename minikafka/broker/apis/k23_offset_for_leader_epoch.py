@@ -15,8 +15,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -24,9 +22,7 @@ from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, TopicPartition
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import OffsetForLeaderEpochRequest
+lazy from minikafka.core.wire.request_types import OffsetForLeaderEpochRequest
 
 
 def _partition_result(partition: int, code: ErrorCode, epoch: int, end_offset: int) -> Shape:

@@ -16,7 +16,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import unknown_partitions
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
@@ -30,10 +29,7 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.transactions.transaction_commands import AddPartitions, ProducerIdentity
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AddPartitionsToTxnRequest
-
+lazy from minikafka.core.wire.request_types import AddPartitionsToTxnRequest
 
 _BATCHED_FROM = 4
 

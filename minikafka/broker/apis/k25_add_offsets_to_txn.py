@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -22,9 +20,7 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.transaction_commands import AddPartitions, ProducerIdentity
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AddOffsetsToTxnRequest
+lazy from minikafka.core.wire.request_types import AddOffsetsToTxnRequest
 
 
 def _error_response(request: AddOffsetsToTxnRequest, error: KafkaError, version: int) -> Shape:

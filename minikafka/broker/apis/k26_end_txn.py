@@ -15,8 +15,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -25,10 +23,7 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.transactions.transaction_commands import EndTransaction, ProducerIdentity
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import EndTxnRequest
-
+lazy from minikafka.core.wire.request_types import EndTxnRequest
 
 _V2_FROM = 5
 

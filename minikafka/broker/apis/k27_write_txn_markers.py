@@ -15,7 +15,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -35,10 +34,7 @@ from minikafka.core.security.authorization import Operation
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import WriteTxnMarkersRequest
-
+lazy from minikafka.core.wire.request_types import WriteTxnMarkersRequest
 
 _EPOCH_MAX = 2**15 - 1
 

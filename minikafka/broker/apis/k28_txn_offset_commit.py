@@ -17,7 +17,6 @@ Versions
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response
@@ -31,10 +30,7 @@ from minikafka.core.groups.group_commands import CommitOffsets, PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import TxnOffsetCommitRequest
-
+lazy from minikafka.core.wire.request_types import TxnOffsetCommitRequest
 
 # For each version of this API, the version of Produce that verifies in the same way.
 _PRODUCE_VERSIONS = {4: 11, 5: 12, 6: 12}

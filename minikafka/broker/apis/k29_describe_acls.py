@@ -16,7 +16,6 @@ from __future__ import annotations
 
 from itertools import groupby
 from operator import attrgetter
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import CloseConnection, api_handler, error_message_response
@@ -27,9 +26,7 @@ from minikafka.core.security.acl import AclFilter, PatternType
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeAclsRequest
+lazy from minikafka.core.wire.request_types import DescribeAclsRequest
 
 
 @api_handler(ApiKey.DESCRIBE_ACLS, on_error=error_message_response)

@@ -14,8 +14,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
@@ -25,9 +23,7 @@ from minikafka.core.security.acl import Acl, PatternType
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import CreateAclsRequest
+lazy from minikafka.core.wire.request_types import CreateAclsRequest
 
 
 def _error_response(request: CreateAclsRequest, error: KafkaError, version: int) -> Shape:

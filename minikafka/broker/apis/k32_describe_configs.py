@@ -21,7 +21,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 from functools import cache, partial
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.apis.registry import api_handler
@@ -51,10 +51,7 @@ from minikafka.core.metadata.names import check_topic_name
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import RepeatedShape, Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeConfigsRequest
-
+lazy from minikafka.core.wire.request_types import DescribeConfigsRequest
 
 _EMPTY_NAME = {
     BROKER_LOGGER_RESOURCE: "Broker id must not be empty",

@@ -14,8 +14,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -23,10 +21,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterReplicaLogDirsRequest
-
+lazy from minikafka.core.wire.request_types import AlterReplicaLogDirsRequest
 
 # In Kafka a moving replica has a directory `topic-partition.`, then 32 digits, then `-future`.
 _SUFFIX_SIZE = 1 + 32 + len("-future")

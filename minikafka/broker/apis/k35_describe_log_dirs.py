@@ -18,8 +18,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.partition import Partition
@@ -27,10 +25,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeLogDirsRequest
-
+lazy from minikafka.core.wire.request_types import DescribeLogDirsRequest
 
 _UNKNOWN_VOLUME = {"total_bytes": -1, "usable_bytes": -1}
 

@@ -17,8 +17,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext
@@ -27,9 +25,7 @@ from minikafka.core.security.sasl.exchange import AuthenticationRefused
 from minikafka.core.security.sasl.sasl_session import SaslSession
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import SaslAuthenticateRequest
+lazy from minikafka.core.wire.request_types import SaslAuthenticateRequest
 
 
 @api_handler(ApiKey.SASL_AUTHENTICATE, on_error=error_message_response)

@@ -15,7 +15,6 @@ Versions
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.permissions import unauthorized_topics
@@ -26,9 +25,7 @@ from minikafka.core.metadata.controller_commands import CreatePartitions, NewPar
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import CreatePartitionsRequest
+lazy from minikafka.core.wire.request_types import CreatePartitionsRequest
 
 
 def _error_response(request: CreatePartitionsRequest, error: KafkaError, version: int) -> Shape:

@@ -13,7 +13,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.token_requests import (
@@ -36,9 +36,7 @@ from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import CreateDelegationTokenRequest
+lazy from minikafka.core.wire.request_types import CreateDelegationTokenRequest
 
 
 def _error_response(request: CreateDelegationTokenRequest, error: KafkaError, version: int) -> Shape:

@@ -11,7 +11,7 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.token_requests import expiry_error_response, renew_or_expire_token
@@ -19,9 +19,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.metadata.delegation_tokens import expire_token
 from minikafka.core.wire.shapes import to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ExpireDelegationTokenRequest
+lazy from minikafka.core.wire.request_types import ExpireDelegationTokenRequest
 
 
 @api_handler(ApiKey.EXPIRE_DELEGATION_TOKEN, on_error=expiry_error_response)

@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.token_requests import (
     owner_and_requester_fields,
@@ -29,9 +27,7 @@ from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeDelegationTokenRequest
+lazy from minikafka.core.wire.request_types import DescribeDelegationTokenRequest
 
 
 @api_handler(ApiKey.DESCRIBE_DELEGATION_TOKEN, on_error=error_code_response)

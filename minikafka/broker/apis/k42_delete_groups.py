@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -20,9 +18,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DeleteGroupsRequest
+lazy from minikafka.core.wire.request_types import DeleteGroupsRequest
 
 
 def _error_response(request: DeleteGroupsRequest, error: KafkaError, version: int) -> Shape:

@@ -16,7 +16,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler
@@ -26,9 +25,7 @@ from minikafka.core.metadata.controller_commands import ElectionResult, Election
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ElectLeadersRequest
+lazy from minikafka.core.wire.request_types import ElectLeadersRequest
 
 
 def _error_response(request: ElectLeadersRequest, error: KafkaError, version: int) -> Shape:

@@ -11,16 +11,12 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.config_changes import configs_error_response, handle_config_change_request
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import IncrementalAlterConfigsRequest
+lazy from minikafka.core.wire.request_types import IncrementalAlterConfigsRequest
 
 
 @api_handler(ApiKey.INCREMENTAL_ALTER_CONFIGS, on_error=configs_error_response)

@@ -14,8 +14,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext
@@ -24,10 +22,7 @@ from minikafka.core.metadata.reassignment import AlterReassignments, MovedPartit
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterPartitionReassignmentsRequest
-
+lazy from minikafka.core.wire.request_types import AlterPartitionReassignmentsRequest
 
 _MAY_CHANGE = "allow_replication_factor_change"
 

@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
@@ -23,9 +21,7 @@ from minikafka.core.metadata.reassignment import OngoingReassignment, ongoing_re
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, build_partition_results, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ListPartitionReassignmentsRequest
+lazy from minikafka.core.wire.request_types import ListPartitionReassignmentsRequest
 
 
 def _error_response(request: ListPartitionReassignmentsRequest, error: KafkaError, version: int) -> Shape:

@@ -10,8 +10,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
@@ -22,9 +20,7 @@ from minikafka.core.groups.group_commands import PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import OffsetDeleteRequest
+lazy from minikafka.core.wire.request_types import OffsetDeleteRequest
 
 
 @api_handler(ApiKey.OFFSET_DELETE, on_error=error_code_response)

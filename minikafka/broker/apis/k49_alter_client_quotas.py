@@ -14,8 +14,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import KafkaError
@@ -23,9 +21,7 @@ from minikafka.core.metadata.client_quotas import AlterClientQuotas, QuotaAltera
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterClientQuotasRequest
+lazy from minikafka.core.wire.request_types import AlterClientQuotasRequest
 
 
 def _error_response(request: AlterClientQuotasRequest, error: KafkaError, version: int) -> Shape:

@@ -10,8 +10,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
@@ -20,9 +18,7 @@ from minikafka.core.metadata.scram_credentials import ScramUser, describe_scram_
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeUserScramCredentialsRequest
+lazy from minikafka.core.wire.request_types import DescribeUserScramCredentialsRequest
 
 
 def _error_response(request: DescribeUserScramCredentialsRequest, error: KafkaError, version: int) -> Shape:

@@ -10,8 +10,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
@@ -26,9 +24,7 @@ from minikafka.core.metadata.scram_credentials import (
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterUserScramCredentialsRequest
+lazy from minikafka.core.wire.request_types import AlterUserScramCredentialsRequest
 
 
 def _error_response(request: AlterUserScramCredentialsRequest, error: KafkaError, version: int) -> Shape:

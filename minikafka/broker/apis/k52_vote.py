@@ -19,8 +19,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
@@ -33,9 +31,7 @@ from minikafka.broker.quorum.quorum_messages import (
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import VoteRequest
+lazy from minikafka.core.wire.request_types import VoteRequest
 
 
 @api_handler(ApiKey.VOTE, on_error=error_code_response)

@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
@@ -25,9 +23,7 @@ from minikafka.broker.quorum.quorum_messages import (
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import BeginQuorumEpochRequest
+lazy from minikafka.core.wire.request_types import BeginQuorumEpochRequest
 
 
 @api_handler(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_code_response)

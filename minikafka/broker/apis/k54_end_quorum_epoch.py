@@ -11,17 +11,13 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import build_quorum_response, check_cluster_id, extract_metadata_partition
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import EndQuorumEpochRequest
+lazy from minikafka.core.wire.request_types import EndQuorumEpochRequest
 
 
 @api_handler(ApiKey.END_QUORUM_EPOCH, on_error=error_code_response)

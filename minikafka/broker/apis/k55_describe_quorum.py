@@ -17,7 +17,6 @@ Not done
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
@@ -31,9 +30,7 @@ from minikafka.core.quorum.leading import FetcherState, ReplicaKey
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeQuorumRequest
+lazy from minikafka.core.wire.request_types import DescribeQuorumRequest
 
 
 @api_handler(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_message_response)

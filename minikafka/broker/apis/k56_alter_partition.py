@@ -14,8 +14,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
@@ -23,10 +21,7 @@ from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.metadata.controller_commands import AlterPartition, IsrChange, IsrChangeResult
 from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterPartitionRequest
-
+lazy from minikafka.core.wire.request_types import AlterPartitionRequest
 
 _RECOVERING = 1
 _UNKNOWN_BROKER_EPOCH = -1

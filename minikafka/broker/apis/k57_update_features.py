@@ -16,8 +16,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
@@ -27,9 +25,7 @@ from minikafka.core.metadata.features import FeatureUpdate, UpgradeType
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import UpdateFeaturesRequest
+lazy from minikafka.core.wire.request_types import UpdateFeaturesRequest
 
 
 @api_handler(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_message_response)

@@ -12,7 +12,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.registry import REGISTERED, api_handler
 from minikafka.broker.context import RequestContext
@@ -24,9 +24,7 @@ from minikafka.core.security.session import Session
 from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.shapes import Shape, build_response
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import EnvelopeRequest
+lazy from minikafka.core.wire.request_types import EnvelopeRequest
 
 
 def _error_response(request: EnvelopeRequest, error: KafkaError, version: int) -> Shape:

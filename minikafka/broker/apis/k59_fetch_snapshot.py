@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
@@ -24,9 +22,7 @@ from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import FetchSnapshotRequest
+lazy from minikafka.core.wire.request_types import FetchSnapshotRequest
 
 
 @api_handler(ApiKey.FETCH_SNAPSHOT, on_error=error_code_response)

@@ -13,8 +13,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import authorized_cluster_operations
 from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.topic_shapes import advertised_controller
@@ -23,10 +21,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image import BrokerImage
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeClusterRequest
-
+lazy from minikafka.core.wire.request_types import DescribeClusterRequest
 
 _BROKERS = 1
 _CONTROLLERS = 2

@@ -13,8 +13,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
@@ -24,9 +22,7 @@ from minikafka.core.metadata.names import topic_name_problem
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeProducersRequest
+lazy from minikafka.core.wire.request_types import DescribeProducersRequest
 
 
 def _error_response(request: DescribeProducersRequest, error: KafkaError, version: int) -> Shape:

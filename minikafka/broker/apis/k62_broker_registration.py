@@ -21,8 +21,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.lifecycle import BROKER_LISTENER, COMPARISON_FEATURE
@@ -32,9 +30,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.metadata.controller_commands import RegisterBroker
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import BrokerRegistrationRequest
+lazy from minikafka.core.wire.request_types import BrokerRegistrationRequest
 
 
 @api_handler(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_code_response)

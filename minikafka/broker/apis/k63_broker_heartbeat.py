@@ -16,8 +16,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from msgspec.structs import asdict
 
 from minikafka.broker.apis.registry import api_handler, error_code_response
@@ -26,9 +24,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata.controller_commands import BrokerHeartbeat
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import BrokerHeartbeatRequest
+lazy from minikafka.core.wire.request_types import BrokerHeartbeatRequest
 
 
 @api_handler(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_code_response)

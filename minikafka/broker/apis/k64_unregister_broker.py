@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
@@ -21,9 +19,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import UnregisterBrokerRequest
+lazy from minikafka.core.wire.request_types import UnregisterBrokerRequest
 
 
 @api_handler(ApiKey.UNREGISTER_BROKER, controller=True, on_error=error_message_response)

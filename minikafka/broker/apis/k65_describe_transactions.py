@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
@@ -22,9 +20,7 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionMetadata
 from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeTransactionsRequest
+lazy from minikafka.core.wire.request_types import DescribeTransactionsRequest
 
 
 def _transaction_error(transactional_id: str, code: ErrorCode) -> Shape:

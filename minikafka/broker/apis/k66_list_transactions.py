@@ -14,7 +14,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
@@ -25,10 +24,7 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionState
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ListTransactionsRequest
-
+lazy from minikafka.core.wire.request_types import ListTransactionsRequest
 
 _STATES = {state.wire_name: state for state in TransactionState}
 

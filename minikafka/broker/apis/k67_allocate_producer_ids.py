@@ -10,17 +10,13 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.controller_commands import AllocateProducerIds
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AllocateProducerIdsRequest
+lazy from minikafka.core.wire.request_types import AllocateProducerIdsRequest
 
 
 def _error_response(request: AllocateProducerIdsRequest, error: KafkaError, version: int) -> Shape:

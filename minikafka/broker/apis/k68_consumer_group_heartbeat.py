@@ -18,7 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Coroutine, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -46,9 +46,7 @@ from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ConsumerGroupHeartbeatRequest
+lazy from minikafka.core.wire.request_types import ConsumerGroupHeartbeatRequest
 
 
 @api_handler(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_message_response)

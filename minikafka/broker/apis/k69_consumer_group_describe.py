@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import (
     build_assignment_fields,
     describe_groups,
@@ -27,10 +25,7 @@ from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMe
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ConsumerGroupDescribeRequest
-
+lazy from minikafka.core.wire.request_types import ConsumerGroupDescribeRequest
 
 _CLASSIC_MEMBER = 0
 _CONSUMER_MEMBER = 1

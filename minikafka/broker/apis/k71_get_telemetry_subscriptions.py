@@ -13,8 +13,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
@@ -22,10 +20,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.records.compressors import Codec
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import GetTelemetrySubscriptionsRequest
-
+lazy from minikafka.core.wire.request_types import GetTelemetrySubscriptionsRequest
 
 _CODECS = (Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY)
 

@@ -11,7 +11,6 @@ Versions
 from __future__ import annotations
 
 import uuid
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
@@ -20,9 +19,7 @@ from minikafka.broker.requests.client_metric import PushedMetrics
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import PushTelemetryRequest
+lazy from minikafka.core.wire.request_types import PushTelemetryRequest
 
 
 @api_handler(ApiKey.PUSH_TELEMETRY, on_error=error_code_response)

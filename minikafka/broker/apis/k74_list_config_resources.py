@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -27,9 +25,7 @@ from minikafka.core.metadata.image_parts import (
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ListConfigResourcesRequest
+lazy from minikafka.core.wire.request_types import ListConfigResourcesRequest
 
 
 @api_handler(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_code_response)

@@ -20,7 +20,6 @@ Not done
 from __future__ import annotations
 
 from collections.abc import Container
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import authorized_operations_field, unauthorized_topics
 from minikafka.broker.apis.registry import api_handler
@@ -37,9 +36,7 @@ from minikafka.core.metadata.image import MetadataImage, TopicImage
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeTopicPartitionsRequest
+lazy from minikafka.core.wire.request_types import DescribeTopicPartitionsRequest
 
 
 def _error_response(request: DescribeTopicPartitionsRequest, error: KafkaError, version: int) -> Shape:

@@ -12,8 +12,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import (
     build_heartbeat_response,
     check_can_describe_topics,
@@ -31,9 +29,7 @@ from minikafka.core.groups.group_commands import ShareHeartbeat, ShareHeartbeatA
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ShareGroupHeartbeatRequest
+lazy from minikafka.core.wire.request_types import ShareGroupHeartbeatRequest
 
 
 @api_handler(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_message_response)

@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import describe_groups, group_describe_error_response
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
@@ -20,9 +18,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ShareGroupDescribeRequest
+lazy from minikafka.core.wire.request_types import ShareGroupDescribeRequest
 
 
 @api_handler(ApiKey.SHARE_GROUP_DESCRIBE, on_error=group_describe_error_response)

@@ -22,7 +22,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.share_requests import (
@@ -47,9 +46,7 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ShareFetchRequest
+lazy from minikafka.core.wire.request_types import ShareFetchRequest
 
 
 @api_handler(ApiKey.SHARE_FETCH, on_error=error_code_response)

@@ -14,8 +14,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.share_requests import (
     await_acknowledgements,
@@ -31,9 +29,7 @@ from minikafka.core.base.errors import ErrorCode, error_with_default_message
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ShareAcknowledgeRequest
+lazy from minikafka.core.wire.request_types import ShareAcknowledgeRequest
 
 
 @api_handler(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_code_response)

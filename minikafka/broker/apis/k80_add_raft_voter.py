@@ -19,8 +19,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -32,9 +30,7 @@ from minikafka.core.quorum.voters import Endpoint, Voter
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AddRaftVoterRequest
+lazy from minikafka.core.wire.request_types import AddRaftVoterRequest
 
 
 @api_handler(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_message_response)

@@ -13,8 +13,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster_id
@@ -24,9 +22,7 @@ from minikafka.core.quorum.voter_changes import remove_voter
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import RemoveRaftVoterRequest
+lazy from minikafka.core.wire.request_types import RemoveRaftVoterRequest
 
 
 @api_handler(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_message_response)

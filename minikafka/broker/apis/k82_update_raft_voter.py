@@ -14,8 +14,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster_id
@@ -25,9 +23,7 @@ from minikafka.core.quorum.voter_changes import update_voter
 from minikafka.core.quorum.voters import Endpoint, Voter
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import UpdateRaftVoterRequest
+lazy from minikafka.core.wire.request_types import UpdateRaftVoterRequest
 
 
 @api_handler(ApiKey.UPDATE_RAFT_VOTER, on_error=error_code_response)

@@ -11,7 +11,6 @@ Versions
 from __future__ import annotations
 
 from types import MappingProxyType
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
@@ -20,10 +19,7 @@ from minikafka.broker.shares.persister import state_batch_fields
 from minikafka.core.shares.share_state_records import StoredShareState
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ReadShareGroupStateRequest
-
+lazy from minikafka.core.wire.request_types import ReadShareGroupStateRequest
 
 _BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
 

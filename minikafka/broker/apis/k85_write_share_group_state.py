@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
 from minikafka.broker.context import RequestContext
@@ -21,9 +19,7 @@ from minikafka.core.shares.share_coordinator import WriteShareState
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import WriteShareGroupStateRequest
+lazy from minikafka.core.wire.request_types import WriteShareGroupStateRequest
 
 
 @api_handler(ApiKey.WRITE_SHARE_GROUP_STATE, on_error=error_response_builder({}))

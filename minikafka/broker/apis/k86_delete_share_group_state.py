@@ -10,16 +10,12 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DeleteShareGroupStateRequest
+lazy from minikafka.core.wire.request_types import DeleteShareGroupStateRequest
 
 
 @api_handler(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=error_response_builder({}))

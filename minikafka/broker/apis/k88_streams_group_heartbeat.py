@@ -17,7 +17,6 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     check_can_describe_topics,
@@ -46,9 +45,7 @@ from minikafka.core.metadata.names import is_internal_topic, topic_name_problem
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, to_ms
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import StreamsGroupHeartbeatRequest
+lazy from minikafka.core.wire.request_types import StreamsGroupHeartbeatRequest
 
 
 def _error_response(request: StreamsGroupHeartbeatRequest, error: KafkaError, version: int) -> Shape:

@@ -13,7 +13,7 @@ Versions
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.group_requests import check_can_describe_group, require_rebalance_protocol
 from minikafka.broker.apis.permissions import NOT_ASKED, authorized_operations_field, unauthorized_topics
@@ -38,10 +38,7 @@ from minikafka.core.groups.state.streams_group import (
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import StreamsGroupDescribeRequest
-
+lazy from minikafka.core.wire.request_types import StreamsGroupDescribeRequest
 
 _NOT_REQUESTED = 0
 _NOT_STORED = 1

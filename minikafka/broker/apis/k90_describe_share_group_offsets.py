@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api_handler, error_fields
@@ -33,10 +33,7 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DescribeShareGroupOffsetsRequest
-
+lazy from minikafka.core.wire.request_types import DescribeShareGroupOffsetsRequest
 
 _NO_STATE = ShareSummary(NO_OFFSET, 0, -1)
 # The values that Kafka returns if the leader of the partition does not answer.

@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
@@ -23,10 +21,7 @@ from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import AlterShareGroupOffsetsRequest
-
+lazy from minikafka.core.wire.request_types import AlterShareGroupOffsetsRequest
 
 _UNKNOWN = error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 _REFUSED = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)

@@ -11,8 +11,6 @@ Versions
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
@@ -23,10 +21,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import DeleteShareGroupOffsetsRequest
-
+lazy from minikafka.core.wire.request_types import DeleteShareGroupOffsetsRequest
 
 _UNKNOWN = error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 _REFUSED = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)

@@ -13,8 +13,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.group_requests import require_rebalance_protocol
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
@@ -23,9 +21,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import StreamsGroupTopologyDescriptionUpdateRequest
+lazy from minikafka.core.wire.request_types import StreamsGroupTopologyDescriptionUpdateRequest
 
 
 @api_handler(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, on_error=error_message_response)

@@ -13,8 +13,6 @@ Not done
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
@@ -22,9 +20,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import UnregisterControllerRequest
+lazy from minikafka.core.wire.request_types import UnregisterControllerRequest
 
 
 @api_handler(ApiKey.UNREGISTER_CONTROLLER, controller=True, on_error=error_message_response)

@@ -6,7 +6,6 @@ Counterpart: the Builders of OffsetCommitResponse and TxnOffsetCommitResponse. K
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec.structs import replace
 
@@ -19,14 +18,12 @@ from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, 
 from minikafka.core.groups.records.group_records import OffsetCommitted, PendingOffset
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
+lazy from minikafka.core.base.decisions import Decision, Moment
+lazy from minikafka.core.groups.group_coordinator import GroupCoordinator
+lazy from minikafka.core.wire.request_types import OffsetCommitRequest, TxnOffsetCommitRequest
 
-if TYPE_CHECKING:
-    from minikafka.core.base.decisions import Decision, Moment
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.core.wire.request_types import OffsetCommitRequest, TxnOffsetCommitRequest
-
-    _CommitRequest: TypeAlias = OffsetCommitRequest | TxnOffsetCommitRequest
-    _Topic: TypeAlias = OffsetCommitRequest.Topic | TxnOffsetCommitRequest.Topic
+type _CommitRequest = OffsetCommitRequest | TxnOffsetCommitRequest
+type _Topic = OffsetCommitRequest.Topic | TxnOffsetCommitRequest.Topic
 
 
 class OffsetsInRequest:

@@ -12,10 +12,12 @@ of a share group that exceeds its quota gets the records nevertheless.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.apis.dispatch import Dispatcher, to_response_object
+from minikafka.broker.apis.registry import Registration
 from minikafka.broker.broker import Broker
+from minikafka.broker.context import RequestContext
 from minikafka.broker.net.connection import Buffer, Connection, ResponseSlot
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.purgatory import Alarm
@@ -25,11 +27,7 @@ from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, FetchRequest, 
 from minikafka.core.wire.message_fields import replace_fields, throttle_ms_of, with_throttle_ms
 from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.apis.registry import Registration
-    from minikafka.broker.context import RequestContext
-    from minikafka.broker.requests.fault_rules import ActiveFault
+lazy from minikafka.broker.requests.fault_rules import ActiveFault
 
 _READING = (ApiKey.FETCH, ApiKey.SHARE_FETCH)
 _FLEXIBLE_FETCH = 12

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, TypeAlias
 
 from msgspec.structs import asdict
 
@@ -21,12 +20,10 @@ from minikafka.core.shares.share_partition import RENEW, AcknowledgementBatch
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.endpoints import NodeEndpoint
 from minikafka.core.wire.shapes import Shape, field_or_default, group_entries_by_topic
+lazy from minikafka.core.wire.request_types import ShareAcknowledgeRequest, ShareFetchRequest
 
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ShareAcknowledgeRequest, ShareFetchRequest
-
-    _ShareRequest: TypeAlias = ShareFetchRequest | ShareAcknowledgeRequest
-    _WireBatch: TypeAlias = ShareFetchRequest.AcknowledgementBatch | ShareAcknowledgeRequest.AcknowledgementBatch
+type _ShareRequest = ShareFetchRequest | ShareAcknowledgeRequest
+type _WireBatch = ShareFetchRequest.AcknowledgementBatch | ShareAcknowledgeRequest.AcknowledgementBatch
 
 
 MEMBER_ID_MAX = 36

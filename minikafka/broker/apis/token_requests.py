@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any
 
 from minikafka.broker.context import RequestContext
 from minikafka.broker.forwarding import forward_to_controller
@@ -14,11 +14,9 @@ from minikafka.core.metadata.delegation_tokens import token_hmac
 from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.core.wire.request_types import ExpireDelegationTokenRequest, RenewDelegationTokenRequest
 
-if TYPE_CHECKING:
-    from minikafka.core.wire.request_types import ExpireDelegationTokenRequest, RenewDelegationTokenRequest
-
-    _ExpiryRequest: TypeAlias = RenewDelegationTokenRequest | ExpireDelegationTokenRequest
+type _ExpiryRequest = RenewDelegationTokenRequest | ExpireDelegationTokenRequest
 
 
 _NO_TIME = -1

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import (
@@ -18,9 +18,7 @@ from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.handovers import Committer
 from minikafka.broker.clients.trail import Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.image_parts import TopicImage
+lazy from minikafka.core.metadata.image_parts import TopicImage
 
 
 class Commit(NamedTuple):

@@ -5,16 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.clients.record_sets import RANGES_MAX, RecordSet
 from minikafka.broker.net.connection import Connection
+from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicId, TopicPartition
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.handovers import Tenure
-    from minikafka.core.base.deferred import Deferred
-    from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch import Batch
+lazy from minikafka.broker.clients.handovers import Tenure
 
 NO_POSITION = -1
 """Takes the place of a fetch's time if the broker has refused its offset or its topic."""

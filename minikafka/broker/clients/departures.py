@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.clients.handovers import Departure, Tenure
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.connections import Consumer
-    from minikafka.broker.clients.group_history import GroupHistory
-    from minikafka.broker.clients.writes import WriteLedger
+lazy from minikafka.broker.clients.connections import Consumer
+lazy from minikafka.broker.clients.group_history import GroupHistory
+lazy from minikafka.broker.clients.writes import WriteLedger
 
 _TOLERANCE = 0.9
 """The share of a timeout that counts as all of it, because a client starts its timer before the brokers see anything."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING
 
 from minikafka.broker.clients.claim_table import HOLD_MS
 from minikafka.broker.clients.connections import (
@@ -19,10 +18,8 @@ from minikafka.broker.clients.connections import (
 from minikafka.broker.clients.group_ledger import READINGS_MAX, GroupLedger, Replica
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.core.base.ids import Offset, TopicId, TopicPartition
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch import Batch
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 
 class FetchFollower:

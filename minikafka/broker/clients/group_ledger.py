@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from minikafka.broker.clients.claim_table import ClaimTable
 from minikafka.broker.clients.claims import Claim
@@ -26,10 +26,8 @@ from minikafka.broker.clients.trail import DeletionReason, SkipReason, Trail
 from minikafka.broker.ledgers import Restoration
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
 from minikafka.core.base.mappings import apply_changes
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.metadata.image_parts import TopicImage
+lazy from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.metadata.image_parts import TopicImage
 
 GROUPS_MAX = 1_000
 """At this number, the ledger drops the group that has been unused for longest."""

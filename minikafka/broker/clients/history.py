@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
 from functools import cached_property
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.clients.connections import (
     NAMES_MAX,
@@ -25,18 +25,17 @@ from minikafka.core.base.event_reasons import RebalanceReason
 from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.broker.clients.claims import Question
 lazy from minikafka.broker.clients.commit_follower import Commit, CommitFollower
+lazy from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
+lazy from minikafka.broker.clients.fetch_follower import FetchFollower
+lazy from minikafka.broker.clients.group_history import CLIENTS_MAX, GroupHistory, KnownMember
+lazy from minikafka.broker.clients.group_ledger import GroupLedger, SavedGroups, merge_groups
 lazy from minikafka.broker.clients.seats import drop_unlikely_seats
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
-    from minikafka.broker.clients.fetch_follower import FetchFollower
-    from minikafka.broker.clients.group_history import GroupHistory, KnownMember
-    from minikafka.broker.clients.group_ledger import GroupLedger, SavedGroups
-    from minikafka.broker.ledgers import Restoration
-    from minikafka.core.groups.records.group_records import OffsetCommitted
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.wire.codec import RequestHeader
+lazy from minikafka.broker.ledgers import Restoration
+lazy from minikafka.core.groups.records.group_records import OffsetCommitted
+lazy from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.core.wire.codec import RequestHeader
 
 _CLIENTS_MAX = 1_000
 _PRODUCE, _METADATA = ApiKey.PRODUCE, ApiKey.METADATA
@@ -80,15 +79,11 @@ class ClientHistory:
     @cached_property
     def ledger(self) -> GroupLedger:
         """What the groups have done."""
-        from minikafka.broker.clients.group_ledger import GroupLedger  # a cluster does not need it to start
-
         return GroupLedger()
 
     @cached_property
     def fetches(self) -> FetchFollower:
         """Receives the fetches and the lookups of offsets."""
-        from minikafka.broker.clients.fetch_follower import FetchFollower
-
         return FetchFollower(self.ledger)
 
     @cached_property
@@ -217,8 +212,6 @@ class ClientHistory:
         consumer.last_seen_ms = now_ms
 
     def _add_member(self, key: MemberKey, client_id: str, now_ms: int) -> KnownMember:
-        from minikafka.broker.clients.group_history import CLIENTS_MAX, KnownMember
-
         self.ledger.on_new_member(key[0])
         group, member = self.ledger.group(key[0]), KnownMember(client_id, self._member_requests)
         put_newest(group.members, key[1], member, CLIENTS_MAX)
@@ -350,8 +343,6 @@ class ClientHistory:
         Args:
             written: the partitions for which the coordinator has an offset, replicated or not.
         """
-        from minikafka.broker.clients.claims import Question
-
         ledger, now_ms = self.ledger, self._steady_ms()
         group = ledger.group(name)
         asker = self._offset_user(group, connection, now_ms)
@@ -500,8 +491,6 @@ class ClientHistory:
 
     def merge(self, base: SavedGroups, before: SavedGroups, after: SavedGroups, topics: Collection[str]) -> SavedGroups:
         """Return `base` with what the groups have done from `before` to `after`."""
-        from minikafka.broker.clients.group_ledger import merge_groups
-
         return merge_groups(base, before, after)
 
     def begin_again(self) -> None:

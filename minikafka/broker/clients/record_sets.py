@@ -6,15 +6,14 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from minikafka.core.base.ids import LeaderEpoch, Offset
 from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.log.log_memory import DamagedRecords
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch import Batch
+lazy from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.records.record_parser import decode_records
 
 RANGES_MAX = 1_000
 """A set with more ranges forgets the lower half of them."""
@@ -106,8 +105,6 @@ def readable_records(
     log: PartitionLog, start: Offset, end: Offset, budget: ReadBudget | None = None
 ) -> Iterator[Piece]:
     """Yield the records in a range that any consumer would get, without markers and aborted records."""
-    from minikafka.core.records.record_parser import decode_records
-
     transactions = log.producers.transactions
     first = stop = epoch = 0
     for batch in _undamaged_batches(log, start, end):

@@ -10,17 +10,15 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.events import BatchOvertaken
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Write
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.broker.clients.write import Write
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 ATTEMPTS_MAX = 100
 """The failed batches that are kept of one client id and topic. The earliest stay, because the others cannot overtake unseen."""

@@ -7,17 +7,15 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.clients.write import Write
 from minikafka.core.base.ids import Offset, TopicPartition
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.refusals import Overtaking, Refusals
-    from minikafka.broker.ledgers import Restoration
-    from minikafka.core.base.events import BatchOvertaken
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch import Batch
+lazy from minikafka.broker.clients.refusals import Overtaking, Refusals
+lazy from minikafka.broker.ledgers import Restoration
+lazy from minikafka.core.base.events import BatchOvertaken
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 WRITES_MAX = 50_000
 TROUBLED_MAX = 10_000
@@ -113,8 +111,6 @@ class WriteLedger:
     def watch_refusals(self) -> Refusals:
         """Return the part that gets the refused batches."""
         if self._refusals is None:
-            from minikafka.broker.clients.refusals import Refusals  # few tests have a refusal
-
             self._refusals = Refusals()
         return self._refusals
 

@@ -9,7 +9,6 @@ services above it. KIP-848, KIP-932.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.services import BrokerServices
@@ -18,9 +17,7 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset, TopicPartition, java_hash
 from minikafka.core.metadata.image import MetadataImage
-
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.coordinator_runner import CoordinatorMachine, CoordinatorRunner
+lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorMachine, CoordinatorRunner
 
 
 class CoordinatorRegistry[C: CoordinatorMachine]:

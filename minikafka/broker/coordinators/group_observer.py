@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-    from minikafka.core.base.decisions import Decision, Moment
-    from minikafka.core.base.deferred import Deferred
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.core.groups.streams.streams_commands import MemberCommand
+lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
+lazy from minikafka.core.base.decisions import Decision, Moment
+lazy from minikafka.core.base.deferred import Deferred
+lazy from minikafka.core.groups.group_coordinator import GroupCoordinator
+lazy from minikafka.core.groups.streams.streams_commands import MemberCommand
 
 
 class GroupObserver(Protocol):

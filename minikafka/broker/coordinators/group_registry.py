@@ -7,7 +7,7 @@ KIP-1101.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.coordinators.group_observer import GroupObserver
@@ -19,12 +19,11 @@ from minikafka.core.config.values import ConfigError
 from minikafka.core.groups.assignable_topics import NO_TOPICS, Topic, Topics
 from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimeouts
 from minikafka.core.metadata.image import GROUP_RESOURCE, TOPIC_RESOURCE, MetadataDelta, MetadataImage, TopicImage
-
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-    from minikafka.core.groups.group_commands import ConsumerHeartbeat
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.core.records.batch import Batch
+from minikafka.core.records.batch import Batch
+lazy from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner, decode_group_batch
+lazy from minikafka.core.groups.consumer.consumer_heartbeat import check_heartbeat
+lazy from minikafka.core.groups.group_commands import ConsumerHeartbeat
+lazy from minikafka.core.groups.group_coordinator import GroupCoordinator
 
 OFFSETS_TOPIC = "__consumer_offsets"
 
@@ -160,10 +159,6 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         self.internal_topics = InternalTopicRequests()
 
     def _create_runner(self, partition: Partition, leader_epoch: int) -> GroupCoordinatorRunner:
-        # Groups are a quarter of what a broker would import, and many clusters have none.
-        from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-        from minikafka.core.groups.group_coordinator import GroupCoordinator
-
         services = self._services
         index = partition.topic_partition.partition
         seeds = services.seeds.for_component(f"groups:{index}:{leader_epoch}")
@@ -184,9 +179,6 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
     def read_groups(self, batches: Iterable[Batch], end_offset: Offset) -> GroupCoordinator:
         """Return a coordinator that has loaded the batches below an offset, and that nothing runs."""
-        from minikafka.broker.coordinators.group_runner import decode_group_batch
-        from minikafka.core.groups.group_coordinator import GroupCoordinator
-
         coordinator = GroupCoordinator(self._limits, self._services.seeds)
         coordinator.update_topics(self._topics.topics, ())
         for batch in batches:
@@ -211,8 +203,6 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
         """Refuse a heartbeat that every coordinator would refuse."""
-        from minikafka.core.groups.consumer.consumer_heartbeat import check_heartbeat
-
         check_heartbeat(command, self._limits.consumer.assignors)
 
     def on_metadata_update(self, image: MetadataImage, delta: MetadataDelta) -> None:

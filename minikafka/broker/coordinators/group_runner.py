@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Container
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -32,9 +32,7 @@ from minikafka.core.groups.records.group_records import (
 from minikafka.core.records.batch import TRANSACTIONAL_BIT, Batch
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.transaction_markers import decode_marker
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.streams.streams_commands import MemberCommand
+lazy from minikafka.core.groups.streams.streams_commands import MemberCommand
 
 
 class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):

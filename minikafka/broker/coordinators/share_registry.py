@@ -5,18 +5,15 @@ Counterpart: ShareCoordinatorService. KIP-932.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.metadata.image import MetadataDelta, MetadataImage
-
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-    from minikafka.core.shares.share_coordinator import ShareCoordinator
+lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
+lazy from minikafka.core.shares.share_coordinator import ShareCoordinator
+lazy from minikafka.core.shares.share_state_records import decode_share_record, encode_share_record
 
 SHARE_STATE_TOPIC = "__share_group_state"
 
@@ -31,11 +28,6 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
         self._updates = services.config.get_int("share.coordinator.snapshot.update.records.per.snapshot")
 
     def _create_runner(self, partition: Partition, leader_epoch: int) -> CoordinatorRunner[ShareCoordinator]:
-        # Imported here because many clusters have no share groups.
-        from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
-        from minikafka.core.shares.share_coordinator import ShareCoordinator
-        from minikafka.core.shares.share_state_records import decode_share_record, encode_share_record
-
         services = self._services
         return CoordinatorRunner(
             partition,

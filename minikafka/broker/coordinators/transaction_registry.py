@@ -10,7 +10,7 @@ Counterpart: ProducerIdManager. KIP-730.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.forwarding import forward_to_controller
@@ -24,11 +24,14 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.transaction_runner import TransactionCoordinatorRunner
-    from minikafka.core.transactions.transaction_commands import AddPartitions, EndTransaction
-    from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
+lazy from minikafka.broker.coordinators.transaction_runner import TransactionCoordinatorRunner
+lazy from minikafka.core.transactions.transaction_commands import (
+    AddPartitions,
+    EndTransaction,
+    ProducerIdNeeded,
+    TransactionLimits,
+)
+lazy from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 
 TRANSACTIONS_TOPIC = "__transaction_state"
 
@@ -105,11 +108,6 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         self._marker_traffic = Condition(self)
 
     def _create_runner(self, partition: Partition, leader_epoch: int) -> TransactionCoordinatorRunner:
-        # Imported here because many clusters have no transactions.
-        from minikafka.broker.coordinators.transaction_runner import TransactionCoordinatorRunner
-        from minikafka.core.transactions.transaction_commands import TransactionLimits
-        from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
-
         services = self._services
         limits = TransactionLimits.from_config(services.config)
         coordinator = TransactionCoordinator(
@@ -136,8 +134,6 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
             KafkaError: as `CoordinatorRunner.run_write_operation` and
                 `ProducerIdManager.generate_producer_id`.
         """
-        from minikafka.core.transactions.transaction_commands import ProducerIdNeeded
-
         try:
             answer = self.run_write_operation(key, lambda machine, now: decide(machine, None, now))
         except ProducerIdNeeded:

@@ -8,7 +8,8 @@ kafka.server.FetchSession. KIP-227.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
+lazy import random
 
 from minikafka.broker.fetch.fetch_targets import FetchTarget
 from minikafka.broker.partition import Partition
@@ -18,9 +19,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
 from minikafka.core.replication.progress import SessionActivity
 from minikafka.core.wire.fetch import FetchPartition, next_session_epoch
-
-if TYPE_CHECKING:
-    import random
 
 TargetKey: TypeAlias = tuple[object, int]
 """Topic name, or topic id if the request has no names; and the partition index."""

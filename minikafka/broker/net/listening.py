@@ -26,6 +26,7 @@ from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import os
 from minikafka.unpatched.functions import with_globals
 from minikafka.unpatched.sockets import as_standard_socket, socket
+lazy from minikafka.broker.net.http.guard import is_loopback
 
 BACKLOG = 1024
 """The number of connections that can wait until a listener accepts them."""
@@ -152,8 +153,6 @@ def is_this_machine(host: str) -> bool:
 
 def is_beyond_loopback(host: str) -> bool:
     """Return True if other machines can reach a listener on a host name or an address."""
-    from minikafka.broker.net.http.guard import is_loopback
-
     if host in EVERY_INTERFACE:
         return True
     if is_loopback(host):

@@ -7,16 +7,14 @@ Brokers in several processes use "tcp" (docs/maintainers/design/0007).
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Literal, TypeAlias
+from typing import Literal, TypeAlias
 
 from minikafka.broker.net.channel import Channel, InProcessRequestHandler, MemoryChannel
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.base.clock import TimeSource
 from minikafka.unpatched import asyncio
-
-if TYPE_CHECKING:
-    from minikafka.broker.net.tcp_channel import Opener
+lazy from minikafka.broker.net.tcp_channel import Opener, TcpChannel
 
 Transport: TypeAlias = Literal["memory", "tcp"]
 
@@ -92,8 +90,6 @@ class Network:
             self._channels = [known for known in self._channels if not known.closed]
             self._channels.append(channel)
             return channel
-        from minikafka.broker.net.tcp_channel import TcpChannel  # only if brokers use TCP
-
         return TcpChannel(
             source, target, self.links, self.time, timeout_ms, lambda: self._address(target), self._opener
         )

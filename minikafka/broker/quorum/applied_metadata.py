@@ -24,6 +24,7 @@ from minikafka.core.quorum.control import kraft_version_record, voters_record
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId, encode_snapshot, snapshot_payloads
 from minikafka.core.records.record_parser import DecodedRecord
+lazy from minikafka.core.metadata.snapshot import delta_between, image_records
 
 PARTITIONS_AT_ONCE = 50
 """How many partitions change their roles in one turn of the event loop, in a large change."""
@@ -150,9 +151,6 @@ class AppliedMetadata:
 
     def load_snapshot(self, snapshot: SnapshotId) -> None:
         """Replace the image by the content of a snapshot."""
-        # Imported with the first snapshot.
-        from minikafka.core.metadata.snapshot import delta_between
-
         self.close()
         while self._rest:
             self._rest.popleft()()
@@ -247,8 +245,6 @@ class SnapshotKeeper:
         self._since_ms = self._clock.monotonic_ms()
 
     def _write_snapshot(self, image: MetadataImage, timestamp_ms: int) -> None:
-        from minikafka.core.metadata.snapshot import image_records
-
         self.reset_byte_count_and_timer()
         machine = self._machine
         snapshot = SnapshotId(image.offset, image.epoch)

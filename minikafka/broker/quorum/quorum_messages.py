@@ -7,7 +7,7 @@ org.apache.kafka.raft.RaftUtil.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
@@ -18,19 +18,17 @@ from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import Voter
 from minikafka.core.wire.shapes import Shape, build_request, field_or_default
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.core.wire import request_types as wire
 
-if TYPE_CHECKING:
-    from minikafka.core.wire import request_types as wire
-
-    _ClusterRequest: TypeAlias = (
-        wire.VoteRequest
-        | wire.BeginQuorumEpochRequest
-        | wire.EndQuorumEpochRequest
-        | wire.FetchSnapshotRequest
-        | wire.AddRaftVoterRequest
-        | wire.RemoveRaftVoterRequest
-        | wire.UpdateRaftVoterRequest
-    )
+type _ClusterRequest = (
+    wire.VoteRequest
+    | wire.BeginQuorumEpochRequest
+    | wire.EndQuorumEpochRequest
+    | wire.FetchSnapshotRequest
+    | wire.AddRaftVoterRequest
+    | wire.RemoveRaftVoterRequest
+    | wire.UpdateRaftVoterRequest
+)
 
 
 VOTE_VERSION = 2

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.races.coordinator_race import CoordinatorRace
 from minikafka.broker.races.metadata_race import MetadataRace
@@ -11,9 +11,7 @@ from minikafka.broker.races.replication_race import ReplicationRace
 from minikafka.broker.races.transaction_race import TransactionRace
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.context import RequestContext
+lazy from minikafka.broker.context import RequestContext
 
 
 class AllRaces:

@@ -7,7 +7,7 @@ partition as soon as its metadata shows one, which is before that broker has tak
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.broker.requests.request_parts import resources_named_in
@@ -15,9 +15,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.context import RequestContext
+lazy from minikafka.broker.context import RequestContext
 
 _GROUP = 0
 _TRANSACTION = 1

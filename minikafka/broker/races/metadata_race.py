@@ -8,7 +8,7 @@ have applied the change, so the methods of the cluster show it.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.broker.requests.request_parts import resources_named_in
@@ -19,9 +19,7 @@ from minikafka.core.security.acl import AclIndex
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.standard_authorizer import StandardAuthorizer
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.context import RequestContext
+lazy from minikafka.broker.context import RequestContext
 
 _CHANGES = (
     ApiKey.CREATE_TOPICS,

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.core.base.event_reasons import RaceReason
 from minikafka.core.base.events import RaceLost
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.context import RequestContext
+lazy from minikafka.broker.context import RequestContext
 
 HOLD_MS = 750
 """The longest time for which a change is kept from clients. Libraries rely on a second being enough for Kafka."""

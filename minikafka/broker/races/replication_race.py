@@ -8,15 +8,13 @@ so a consumer that is waiting gets the record at once, and no further record is 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.context import RequestContext
+lazy from minikafka.broker.context import RequestContext
 
 _LATEST = -1
 _EARLIEST = -2

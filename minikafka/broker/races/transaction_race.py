@@ -7,7 +7,7 @@ markers wait, as with `transaction.marker.delay.ms`.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.broker.races.race import HOLD_MS, Race
@@ -15,9 +15,7 @@ from minikafka.broker.requests.request_parts import resources_named_in
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.transactions.marker_queue import PendingMarkers
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.context import RequestContext
+lazy from minikafka.broker.context import RequestContext
 
 _READ_COMMITTED = 1
 _EARLIEST = -2

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import partial
-from typing import TYPE_CHECKING
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -22,9 +21,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.retention import apply_retention
 from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.unpatched import asyncio
-
-if TYPE_CHECKING:
-    from minikafka.core.log.compaction import Backlog
+lazy from minikafka.core.log.compaction import Backlog, Compaction, compaction_backlog
 
 logger = BrokerLogger(__name__)
 
@@ -170,8 +167,6 @@ class LogCleaner:
 
     async def _try_compact_log(self, log: PartitionLog, pending: Backlog) -> bool:
         """Compact a log; return False if a truncation or retention interfered."""
-        from minikafka.core.log.compaction import Compaction
-
         config = self._metadata.image.broker_config()
         expiry_ms = config.producer_id_expiration_ms
         rate = config.get_parsed("log.cleaner.io.max.bytes.per.second")
@@ -199,8 +194,6 @@ class LogCleaner:
 
 
 def _compaction_backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
-    from minikafka.core.log.compaction import compaction_backlog  # most clusters have no compacted topic
-
     return compaction_backlog(log, now_timestamp_ms)
 
 

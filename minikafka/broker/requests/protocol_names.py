@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+lazy import difflib
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import SERVED, ApiKey
@@ -61,10 +62,8 @@ def parse_error_code(error: str | int) -> ErrorCode:
 
 def did_you_mean(unknown_name: object, known_names: Iterable[str]) -> str:
     """Return `; did you mean X?` for the nearest known name, or "" if none is near."""
-    from difflib import get_close_matches  # imported only for an error, to start faster
-
     names = {_normalize_name(name): name for name in known_names}
-    near = get_close_matches(_normalize_name(str(unknown_name)), names, n=1, cutoff=0.5)
+    near = difflib.get_close_matches(_normalize_name(str(unknown_name)), names, n=1, cutoff=0.5)
     return f"; did you mean {names[near[0]]}?" if near else ""
 
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from itertools import chain, count, takewhile
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from minikafka.broker.requests.fetched_offsets import FetchedRange, fetched_ranges
 from minikafka.broker.requests.idle_requests import IdleRequests
@@ -23,10 +23,8 @@ from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.message_fields import replace_fields
 from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Append
-    from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, RuleListener
+lazy from minikafka.broker.clients.write import Append
+lazy from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, RuleListener
 
 ENTRIES_MAX = 5_000
 """Requests that each section of the journal keeps."""

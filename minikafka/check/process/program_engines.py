@@ -12,6 +12,8 @@ from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.check.process.worker_run import Run, perform_run_on_worker
+lazy from minikafka.sim.runner.dask_seeds import connect_to_dask
+lazy from minikafka.sim.runner.seed_runner import WorkerFailed
 
 POLL_S = 0.05
 
@@ -86,9 +88,6 @@ async def open_local_or_dask_engine(scheduler: str | None) -> AsyncIterator[Prog
     if scheduler is None:
         yield ProgramEngine()
         return
-    from minikafka.sim.runner.dask_seeds import connect_to_dask
-    from minikafka.sim.runner.seed_runner import WorkerFailed
-
     try:
         with connect_to_dask(scheduler) as cluster:
             yield _DaskEngine(cluster)

@@ -6,6 +6,8 @@ import asyncio
 from collections import deque
 from collections.abc import Iterable, Sequence
 
+lazy import aiohttp
+
 from minikafka.check.observation.application_run import Position
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.check.process.program_engines import cancel_and_wait
@@ -64,8 +66,6 @@ class RequestFeed(ProgramFeed):
 
     async def _send_request(self, record: InputRecord) -> bool:
         """Send a record; return False if the program does not listen, so that nothing was sent."""
-        import aiohttp  # most checks send no request
-
         target = self._context.options.request_method_and_url
         assert target is not None
         method, template = target

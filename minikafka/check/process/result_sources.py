@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+
+lazy from aiohttp import web
 
 from minikafka.broker.net.http.errors import HttpError
 from minikafka.broker.net.http.guard import Limits
@@ -14,11 +15,7 @@ from minikafka.check.observation.results import COMMAND, RECEIVER, AppResult, sp
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.check.process.run_context import RunContext
 from minikafka.check.process.sinks import GatedSink
-
-if TYPE_CHECKING:
-    from aiohttp import web
-
-    from minikafka.broker.net.http.connections import ConnectionFactory
+lazy from minikafka.broker.net.http.connections import ConnectionFactory, read_body
 
 _LIMITS = Limits(connections=10_000, body_bytes=64 << 20, request_seconds=3600, idle_seconds=3600)
 """A program may send all its results at once, and a fault may freeze it in the middle of a request."""
@@ -81,8 +78,6 @@ class HttpReceiver(GatedSink):
         Raises:
             CheckImpossible: the port is in use.
         """
-        from minikafka.broker.net.http.connections import ConnectionFactory
-
         self._connections = ConnectionFactory(self._handle_result_request, self._refuse, _LIMITS, read_only_methods=())
         try:
             self._server = await asyncio.get_running_loop().create_server(
@@ -110,16 +105,10 @@ class HttpReceiver(GatedSink):
         return self._results
 
     def _refuse(self, error: HttpError) -> web.Response:
-        from aiohttp import web
-
         self._refusal = self._refusal or error
         return web.json_response({"error": error.message}, status=error.status)
 
     async def _handle_result_request(self, request: web.BaseRequest) -> web.Response:
-        from aiohttp import web
-
-        from minikafka.broker.net.http.connections import read_body
-
         recorder = self._recorder
         try:
             body = (await read_body(request, _LIMITS)).decode(errors="replace")

@@ -30,6 +30,7 @@ from minikafka.core.base.extras import install_instruction
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
+lazy from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
 
 TRIAL = "minikafka.check.simulated.application_trial"
 CLIENTS = "aiokafka"
@@ -147,8 +148,6 @@ class ApplicationCheck:
         job = Job(f"{TRIAL}:{function}", {"setup": setup}, check=check, imports=(CLIENTS,))
         if self._options.scheduler is None:
             return run_seeds(job, seeds)
-        from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
-
         return run_seeds_on_dask(job, seeds, self._options.scheduler)
 
     def _run_without_faults[T](

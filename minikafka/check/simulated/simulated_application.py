@@ -38,6 +38,7 @@ from minikafka.sim.applications.dead_tasks import DeadTaskFinder, distinct_tasks
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.simulation import Simulation
+lazy from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
 LOCAL_ADDRESS = ("localhost", 9092)
 READY_S = 30.0
@@ -153,8 +154,6 @@ class SimulatedApplication:
             await self.simulation.wait_until(condition, seconds)
 
     async def _start_schema_registry(self) -> None:
-        from minikafka.schema_registry.registry_server import SchemaRegistryServer
-
         simulation = self.simulation
         server = SchemaRegistryServer(simulation.cluster, host="registry", port=8081)
         await simulation.host("registry").spawn(server.start())

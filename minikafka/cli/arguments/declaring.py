@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import difflib
 
 import click
+lazy from click import shell_completion
 
-if TYPE_CHECKING:
-    from click.shell_completion import CompletionItem
-
+lazy from minikafka.cli.arguments.help_layout import format_help
 
 CONTEXT_SETTINGS: dict[str, Any] = {
     "help_option_names": ["-h", "--help"],
@@ -19,11 +19,9 @@ CONTEXT_SETTINGS: dict[str, Any] = {
 
 
 class _CompletesFiles(click.Parameter):
-    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
+    def shell_complete(self, ctx: click.Context, incomplete: str) -> list[shell_completion.CompletionItem]:
         """Let the shell offer file names for any text, which it would do without our completion."""
-        from click.shell_completion import CompletionItem
-
-        return [CompletionItem(incomplete, type="file")] if self.type is click.STRING else []
+        return [shell_completion.CompletionItem(incomplete, type="file")] if self.type is click.STRING else []
 
 
 class Option(_CompletesFiles, click.Option):
@@ -66,8 +64,6 @@ class Command(click.Command):
 
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the help in panels."""
-        from minikafka.cli.arguments.help_layout import format_help
-
         formatter.write(format_help(ctx))
 
 
@@ -91,8 +87,6 @@ class Group(Command, click.Group):
         """Return the command that the first argument names, or fail and suggest similar names."""
         name = args[0].lower()
         if not ctx.resilient_parsing and self.get_command(ctx, name) is None:
-            from difflib import get_close_matches
-
-            similar = ", ".join(map(repr, get_close_matches(name, self.list_commands(ctx))))
+            similar = ", ".join(map(repr, difflib.get_close_matches(name, self.list_commands(ctx))))
             ctx.fail(f"No such command {args[0]!r}." + (similar and f" Did you mean {similar}?"))
         return super().resolve_command(ctx, [name, *args[1:]])

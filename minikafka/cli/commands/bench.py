@@ -11,6 +11,7 @@ import click
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import SEED, Number
 from minikafka.cli.commands.shared import scheduler_option
+lazy from minikafka.cli.experiments import bench_commands
 
 commands = Group()
 
@@ -96,8 +97,6 @@ def bench(context: click.Context) -> int:
     """Measure how faults affect clients under load."""
     if context.invoked_subcommand is not None:
         return 0
-    from minikafka.cli.experiments import bench_commands
-
     return bench_commands.list_built_in_experiments()
 
 
@@ -112,8 +111,6 @@ def run_experiment_file(file: str, **options: Any) -> int:
     Exits with code 1 if a condition in the file's `expect` table is not met, or if a record was
     lost that Kafka guarantees to keep.
     """
-    from minikafka.cli.experiments import bench_commands
-
     return bench_commands.run_file(Path(file), **options)
 
 
@@ -121,14 +118,10 @@ def run_experiment_file(file: str, **options: Any) -> int:
 @argument("name", help="Name of a built-in experiment.")
 def print_built_in_experiment(name: str) -> int:
     """Print a built-in experiment, as a starting point for your own."""
-    from minikafka.cli.experiments import bench_commands
-
     return bench_commands.print_built_in_experiment(name)
 
 
 def _run_built_in(name: str, options: dict[str, Any]) -> int:
-    from minikafka.cli.experiments import bench_commands
-
     return bench_commands.run_built_in(name, **options)
 
 

@@ -9,6 +9,7 @@ import click
 from minikafka.cli.arguments.declaring import Command, Group, argument, option
 from minikafka.cli.arguments.numbers import SEED, Number, Timeout
 from minikafka.cli.commands.shared import engine_option, scheduler_option
+lazy from minikafka.cli.experiments.check_command import run_check_and_print_verdict
 
 _INPUT = "Input"
 _RESULTS = "Results"
@@ -267,8 +268,6 @@ def check_application_under_faults(
     {registry}, {http}, {dir}, {run}, {instance} and {free_port}. To inject faults into a database
     connection, write its address as {via:HOST:PORT}.
     """
-    from minikafka.cli.experiments.check_command import run_check_and_print_verdict
-
     given = {name: value for name, value in options.items() if value is not False and value != ()}
     given["program"] = program or None
     return run_check_and_print_verdict(names[0] if names else None, names[1:], given, as_json=as_json, explain=explain)

@@ -22,6 +22,10 @@ from minikafka.cli.settings.up_options import (
     OptionDefinition,
     UpOptions,
 )
+lazy from minikafka.cli.detached import detach, project_commands
+lazy from minikafka.cli.serving import broker_command, container
+lazy from minikafka.cli.serving.run_command import run_with_cluster
+lazy from minikafka.cli.start import start_cluster
 
 commands = Group()
 
@@ -72,8 +76,6 @@ def bring_cluster_up(context: click.Context, /, **options: Any) -> int:
     """
     typed = [name for name in options if context.get_parameter_source(name) is ParameterSource.COMMANDLINE]
     with _paused_garbage_collection():
-        from minikafka.cli.start import start_cluster
-
         return start_cluster(UpOptions(**options), typed)
 
 
@@ -91,16 +93,12 @@ def stop_detached_cluster(timeout: float) -> int:
     Run this in the directory in which you started the cluster, or below it. The --data folder is
     kept. The command also succeeds if no cluster is running.
     """
-    from minikafka.cli.detached import detach
-
     return detach.stop_background_cluster(timeout)
 
 
 @commands.command("ps")
 def list_detached_clusters() -> int:
     """List your projects' clusters, with their addresses and health."""
-    from minikafka.cli.detached import project_commands
-
     return project_commands.list_detached_clusters()
 
 
@@ -108,8 +106,6 @@ def list_detached_clusters() -> int:
 @option("--follow", "-f", is_flag=True, help="Keep printing until the cluster stops.")
 def print_cluster_log(follow: bool) -> int:
     """Print the log of the cluster that `up -d` started here."""
-    from minikafka.cli.detached import project_commands
-
     return project_commands.print_log(follow=follow)
 
 
@@ -130,8 +126,6 @@ def run_command_with_cluster(command: tuple[str, ...], env: tuple[str, ...], **o
     and --env can contain the placeholders {address}, {addresses}, {host}, {port},
     {registry}, {http}, {dir} and {free_port}.
     """
-    from minikafka.cli.serving.run_command import run_with_cluster
-
     return run_with_cluster(UpOptions(**options), env, command)
 
 
@@ -145,8 +139,6 @@ def run_command_with_cluster(command: tuple[str, ...], env: tuple[str, ...], **o
 )
 def check_broker_health(address: str) -> int:
     """Exit with 0 if a broker of this container accepts connections."""
-    from minikafka.cli.serving import container
-
     return container.check_health(address)
 
 
@@ -159,6 +151,4 @@ def run_single_broker(**options: Any) -> int:
     SIGTERM shut it down cleanly; a second signal stops it immediately.
     """
     with _paused_garbage_collection():
-        from minikafka.cli.serving import broker_command
-
         return broker_command.run_broker(BrokerArguments(**options))

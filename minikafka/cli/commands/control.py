@@ -9,6 +9,13 @@ import click
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import Number
 from minikafka.cli.commands.shared import HTTP_SECONDS, command_config_option, http_option, http_options, timeout_option
+lazy from minikafka.cli.control import running_cluster
+lazy from minikafka.cli.control.duplicates_command import print_duplicates
+lazy from minikafka.cli.control.lost_command import print_losses
+lazy from minikafka.cli.control.status import print_cluster_status
+lazy from minikafka.cli.control.summary_command import print_summary
+lazy from minikafka.cli.control.top import run_dashboard
+lazy from minikafka.cli.control.trace_command import print_trace
 
 commands = Group()
 
@@ -26,8 +33,6 @@ _servers_option = option(
 @http_options
 def show_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster's brokers, partitions and groups."""
-    from minikafka.cli.control.status import print_cluster_status
-
     return print_cluster_status(url, timeout_s)
 
 
@@ -40,8 +45,6 @@ def show_summary(**options: Any) -> int:
 
     The topics, groups, clients and latest events follow, as in the report of a failed test.
     """
-    from minikafka.cli.control.summary_command import print_summary
-
     return print_summary(**options)
 
 
@@ -64,8 +67,6 @@ def show_lost_records(**options: Any) -> int:
 
     The exit code is 1 if there are any.
     """
-    from minikafka.cli.control.lost_command import print_losses
-
     return print_losses(**options)
 
 
@@ -81,8 +82,6 @@ def show_trace(**options: Any) -> int:
     For each record that contains TEXT, show who wrote it, and which members of each group it was sent to. The exit code
     is 1 if no record matches.
     """
-    from minikafka.cli.control.trace_command import print_trace
-
     return print_trace(**options)
 
 
@@ -108,8 +107,6 @@ def show_duplicates(**options: Any) -> int:
 
     The exit code is 1 if there are any.
     """
-    from minikafka.cli.control.duplicates_command import print_duplicates
-
     return print_duplicates(**options)
 
 
@@ -127,8 +124,6 @@ def show_duplicates(**options: Any) -> int:
 @http_options
 def show_live_dashboard(**options: Any) -> int:
     """Watch the cluster's status until you press Ctrl-C."""
-    from minikafka.cli.control.top import run_dashboard
-
     return run_dashboard(**options)
 
 
@@ -137,8 +132,6 @@ def show_live_dashboard(**options: Any) -> int:
 @http_options
 def start_broker(broker: int, url: str | None, timeout_s: float) -> int:
     """Make sure that a broker runs, whether it is down, paused or already up."""
-    from minikafka.cli.control import running_cluster
-
     return running_cluster.start_broker(broker, url, timeout_s)
 
 
@@ -160,8 +153,6 @@ def faults(context: click.Context) -> int:
 @http_options
 def list_faults(url: str | None, timeout_s: float) -> int:
     """List the active request faults, and how many requests each has affected."""
-    from minikafka.cli.control import running_cluster
-
     return running_cluster.run_faults_command("list", url, timeout_s)
 
 
@@ -169,8 +160,6 @@ def list_faults(url: str | None, timeout_s: float) -> int:
 @http_options
 def clear_faults(url: str | None, timeout_s: float) -> int:
     """Remove all request faults."""
-    from minikafka.cli.control import running_cluster
-
     return running_cluster.run_faults_command("clear", url, timeout_s)
 
 
@@ -202,6 +191,4 @@ def clear_faults(url: str | None, timeout_s: float) -> int:
 @http_options
 def add_fault(url: str | None, timeout_s: float, **rule: Any) -> int:
     """Make client requests fail, stall or lose their response."""
-    from minikafka.cli.control import running_cluster
-
     return running_cluster.run_faults_command("add", url, timeout_s, rule)

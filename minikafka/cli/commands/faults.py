@@ -31,6 +31,7 @@ from minikafka.faults import (
     RegistryFault,
     cluster_faults,
 )
+lazy from minikafka.cli.control.fault_commands import run_fault, run_wait
 
 _FAULTS = {cli_command_for_method(kind.name): kind for kind in (*cluster_faults(), *CLUSTER_CALLS)}
 _DEFAULTS_OF_ELECTION = {"topic": "all topics", "partition": "all partitions of the topic"}
@@ -52,14 +53,10 @@ COMMANDS_BY_TARGET = {
 
 
 def _run_fault(fault_class: type[Fault], url: str | None, timeout_s: float, **given: Any) -> int:
-    from minikafka.cli.control.fault_commands import run_fault
-
     return run_fault(fault_class, url, timeout_s, given)
 
 
 def _run_wait(wait_class: type[Fault], url: str | None, **given: Any) -> int:
-    from minikafka.cli.control.fault_commands import run_wait
-
     return run_wait(wait_class, url, HTTP_SECONDS, given)
 
 

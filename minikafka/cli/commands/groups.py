@@ -7,6 +7,7 @@ from typing import Any
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import Number
 from minikafka.cli.commands.shared import connection_options
+lazy from minikafka.cli.data import group_commands
 
 groups = Group("groups", help="List, describe, reset and delete consumer groups.")
 commands = Group(commands=[groups])
@@ -18,8 +19,6 @@ _group_argument = argument("group", help="The group id.")
 @connection_options
 def list_groups(target: Any) -> int:
     """List the groups, one per line."""
-    from minikafka.cli.data import group_commands
-
     return group_commands.list_groups(target)
 
 
@@ -31,8 +30,6 @@ def describe_group(target: Any, group: str) -> int:
 
     On a cluster of minikafka, the likely causes that concern the group follow.
     """
-    from minikafka.cli.data import group_commands
-
     return group_commands.describe_group(target, group)
 
 
@@ -65,8 +62,6 @@ def describe_group(target: Any, group: str) -> int:
 @connection_options
 def reset_group_offsets(target: Any, group: str, **options: Any) -> int:
     """Reset a group's offsets. Stop its consumers first."""
-    from minikafka.cli.data import group_commands
-
     return group_commands.reset_group_offsets(target, group, **options)
 
 
@@ -75,6 +70,4 @@ def reset_group_offsets(target: Any, group: str, **options: Any) -> int:
 @connection_options
 def delete_group(target: Any, group: str) -> int:
     """Delete a group and its offsets. Stop its consumers first."""
-    from minikafka.cli.data import group_commands
-
     return group_commands.delete_group(target, group)

@@ -6,6 +6,7 @@ from typing import Any
 
 from minikafka.cli.arguments.declaring import Group, option
 from minikafka.cli.arguments.numbers import SEED, Number
+lazy from minikafka.cli.experiments.matrix_command import run_delivery_guarantee_matrix
 
 commands = Group()
 
@@ -43,6 +44,4 @@ commands = Group()
 )
 def show_delivery_guarantee_matrix(**options: Any) -> int:
     """Show which settings lose, duplicate or reorder records under faults."""
-    from minikafka.cli.experiments.matrix_command import run_delivery_guarantee_matrix
-
     return run_delivery_guarantee_matrix(**options)

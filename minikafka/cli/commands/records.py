@@ -8,6 +8,7 @@ from typing import Any
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import Number
 from minikafka.cli.commands.shared import connection_options, topic_argument
+lazy from minikafka.cli.data import consume_command, produce_command, recover_command
 
 commands = Group()
 
@@ -63,8 +64,6 @@ _registry_option = option(
 @connection_options
 def produce(target: Any, topic: str, **options: Any) -> int:
     """Send each line of standard input as a record."""
-    from minikafka.cli.data import produce_command
-
     return produce_command.produce(target, topic, **options)
 
 
@@ -114,8 +113,6 @@ def produce(target: Any, topic: str, **options: Any) -> int:
 @connection_options
 def consume(target: Any, topic: str, partitions: tuple[int, ...], **options: Any) -> int:
     """Print a topic's records, one per line, until you press Ctrl-C."""
-    from minikafka.cli.data import consume_command
-
     return consume_command.consume(target, topic, partitions=partitions or None, **options)
 
 
@@ -133,6 +130,4 @@ def print_recoverable_records(directory: str, topic: str | None, only_list: bool
 
     To put them back, pipe the output to `minikafka produce TOPIC --format json`.
     """
-    from minikafka.cli.data import recover_command
-
     return recover_command.print_removed_records(Path(directory), topic, only_list=only_list)

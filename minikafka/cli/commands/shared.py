@@ -8,6 +8,7 @@ from typing import Any
 
 from minikafka.cli.arguments.declaring import argument, option
 from minikafka.cli.arguments.numbers import Timeout
+lazy from minikafka.cli.data.target import ConnectionOptions
 
 HTTP_SECONDS = 60.0
 
@@ -61,8 +62,6 @@ def connection_options(command: Callable[..., int]) -> Callable[..., int]:
     @timeout_option(30.0)
     @wraps(command)
     def run(bootstrap_servers: str | None, command_config: str | None, timeout_s: float, **options: Any) -> int:
-        from minikafka.cli.data.target import ConnectionOptions
-
         return command(ConnectionOptions(bootstrap_servers, command_config, timeout_s), **options)
 
     return run

@@ -7,6 +7,7 @@ from typing import Any
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import Number
 from minikafka.cli.commands.shared import connection_options, topic_argument
+lazy from minikafka.cli.data import topic_commands
 
 topics = Group("topics", help="List, describe, create, alter, empty and delete topics.")
 commands = Group(commands=[topics])
@@ -24,8 +25,6 @@ _config_option = option(
 @connection_options
 def list_topics(target: Any, internal: bool) -> int:
     """List the topics, one per line."""
-    from minikafka.cli.data import topic_commands
-
     return topic_commands.list_topics(target, internal=internal)
 
 
@@ -50,8 +49,6 @@ def list_topics(target: Any, internal: bool) -> int:
 @connection_options
 def create_topic(target: Any, **options: Any) -> int:
     """Create a topic."""
-    from minikafka.cli.data import topic_commands
-
     return topic_commands.create_topic(target, **options)
 
 
@@ -61,8 +58,6 @@ def create_topic(target: Any, **options: Any) -> int:
 @connection_options
 def delete_topic(target: Any, topic: str, if_exists: bool) -> int:
     """Delete a topic and all its records."""
-    from minikafka.cli.data import topic_commands
-
     return topic_commands.delete_topic(target, topic, if_exists=if_exists)
 
 
@@ -71,8 +66,6 @@ def delete_topic(target: Any, topic: str, if_exists: bool) -> int:
 @connection_options
 def describe_topics(target: Any, topic: str | None) -> int:
     """Show each topic's leaders, replicas, ISR and configs."""
-    from minikafka.cli.data import topic_commands
-
     return topic_commands.describe_topics(target, topic)
 
 
@@ -85,8 +78,6 @@ def describe_topics(target: Any, topic: str | None) -> int:
 @connection_options
 def alter_topic(target: Any, topic: str, partitions: int | None, config: tuple[str, ...]) -> int:
     """Add partitions to a topic, or change its configs."""
-    from minikafka.cli.data import topic_commands
-
     return topic_commands.alter_topic(target, topic, partitions, config)
 
 
@@ -95,6 +86,4 @@ def alter_topic(target: Any, topic: str, partitions: int | None, config: tuple[s
 @connection_options
 def empty_topic(target: Any, topic: str) -> int:
     """Delete all records of a topic, but keep the topic and its configs."""
-    from minikafka.cli.data import topic_commands
-
     return topic_commands.empty_topic(target, topic)

@@ -13,6 +13,8 @@ from minikafka.cli.control.duplicates_screen import COMMAND, Findings, is_applic
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
 from minikafka.cli.discovery.cluster_lookup import find_cluster_addresses
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
+lazy from minikafka.cli.control.remote_duplicates import find_api_or_compare
+lazy from minikafka.cli.data.target import ConnectionOptions
 
 
 def print_duplicates(
@@ -32,10 +34,6 @@ def print_duplicates(
             recorded = find_cluster_addresses(COMMAND, bootstrap_servers, command_config, timeout_s, "reads").recorded
             api_url = None if recorded is None else recorded.http_url
     if api_url is None:
-        # These modules take longer to load than the API takes to answer.
-        from minikafka.cli.control.remote_duplicates import find_api_or_compare
-        from minikafka.cli.data.target import ConnectionOptions
-
         api_url = find_api_or_compare(ConnectionOptions(bootstrap_servers, command_config, timeout_s), url, findings)
     if api_url is not None:
         with closing(ApiClient(COMMAND, api_url, timeout_s)) as api:

@@ -25,6 +25,7 @@ from minikafka.cli.terminal.output import (
 )
 from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import format_count, format_offsets
+lazy from minikafka.cli.data.record_lines import print_lines
 
 COMMAND = "minikafka lost"
 _SHOWN_RECORDS_MAX = 10
@@ -110,8 +111,6 @@ def _show_on_terminal(losses: Sequence[Mapping[str, Any]]) -> None:
 
 def _print_records(api: ApiClient, query: Mapping[str, str]) -> int:
     """Print the records as `consume --format json` does, one page of the API at a time."""
-    from minikafka.cli.data.record_lines import print_lines  # loads the parser of records
-
     first = answer = _get_losses(api, query)
     replay = first.get("replay")
     left_out = {*replay["superseded"], *replay["keyless"]} if replay else set()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import aclosing
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.data.positions import (
@@ -22,9 +22,7 @@ from minikafka.cluster.admin.offset_reset import ResetTarget, find_log_positions
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
-
-if TYPE_CHECKING:
-    from minikafka.cli.data.record_codecs import RemoteDecoder
+lazy from minikafka.cli.data.record_codecs import RemoteDecoder
 
 COMMAND = "minikafka consume"
 
@@ -65,8 +63,6 @@ def consume(
     async def consume_topic(clients: ClusterClients) -> None:
         decoder = None
         if decode or registry is not None:
-            from minikafka.cli.data.record_codecs import RemoteDecoder
-
             decoder = RemoteDecoder(clients.schema_registry_client(registry))
 
         consumer = RemoteConsumer(

@@ -22,6 +22,7 @@ from minikafka.cluster.client.write_rules import PARTITIONERS
 from minikafka.core.base.words import format_count
 from minikafka.core.records.compressors import Codec
 from minikafka.harness.user_files import InvalidInput
+lazy from minikafka.cli.data.record_codecs import LineEncoder
 
 COMMAND = "minikafka produce"
 _ACKS = {"0": 0, "1": 1, "all": -1, "-1": -1}
@@ -68,8 +69,6 @@ def produce(
         producer = RemoteProducer(clients.cluster, topic, acks=acks_number, codec=codec, retry_s=target.timeout_s)
         encoder = None
         if schemas:
-            from minikafka.cli.data.record_codecs import LineEncoder
-
             encoder = await LineEncoder.from_schema_names(
                 clients.schema_registry_client(registry), topic, schemas, native_json=native_json
             )

@@ -13,7 +13,6 @@ import stat
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from contextlib import suppress
 from tempfile import SpooledTemporaryFile
-from typing import TYPE_CHECKING
 
 from msgspec import Struct, msgpack
 from msgspec.structs import replace
@@ -34,9 +33,7 @@ from minikafka.harness.record_reader import (
     partition_in_topic,
 )
 from minikafka.harness.user_files import InvalidInput
-
-if TYPE_CHECKING:
-    from minikafka.cli.data.record_codecs import LineEncoder
+lazy from minikafka.cli.data.record_codecs import LineEncoder
 
 # A pipe is checked before the first write as far as it can be read with so little waiting.
 _PIPE_WAIT_S = 0.2

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
@@ -17,6 +16,7 @@ from minikafka.cli.discovery.known_clusters import (
     refuse_cluster_of_other_project,
     refuse_to_destroy_in_unknown_cluster,
 )
+from minikafka.cli.discovery.tokens import registry_url_with_token
 from minikafka.cli.terminal.failures import ClusterUnreachable, translate_errors
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
@@ -25,9 +25,7 @@ from minikafka.cluster.remote.surveyed_cluster import Agreement
 from minikafka.core.base.addresses import format_host_port
 from minikafka.core.base.errors import ConnectionLost
 from minikafka.system import join_shell_command
-
-if TYPE_CHECKING:
-    from minikafka.harness.registry_client import RegistryClient
+lazy from minikafka.harness.registry_client import RegistryClient
 
 
 class ClusterClients:
@@ -53,9 +51,6 @@ class ClusterClients:
 
     def schema_registry_client(self, url_option: str | None) -> RegistryClient:
         """Return a client of the registry that `--schema-registry` names, or of the cluster's."""
-        from minikafka.cli.discovery.tokens import registry_url_with_token
-        from minikafka.harness.registry_client import RegistryClient
-
         url = (url_option or self._registry_url or "").strip().rstrip("/")
         if not url:
             return RegistryClient(

@@ -27,6 +27,7 @@ from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
 from minikafka.cli.terminal.output import print_to_stderr, relay_text
 from minikafka.cli.terminal.running import interrupt_on_signals, yield_elapsed_seconds_until_timeout
 from minikafka.system import background_popen_options, close_locked, describe_exit_code, is_private_to_user, open_locked
+lazy from minikafka.cli.detached.repeated_start import keep_losses_for_restart, repair_or_prepare_restart
 
 COMMAND = "minikafka up"
 _OTHER_COMMAND_S = 600.0
@@ -141,9 +142,6 @@ def _find_running_cluster(state: ProjectState) -> RecordedCluster | None:
 def _reuse_or_start_cluster(state: ProjectState, request: StartRequest) -> RecordedCluster | int:
     """Return the cluster once it is usable as requested, or the exit code of a failed start."""
     if (cluster := _find_running_cluster(state)) is not None:
-        # This module loads the brokers, which a first start leaves to the cluster's process.
-        from minikafka.cli.detached.repeated_start import keep_losses_for_restart, repair_or_prepare_restart
-
         restart = repair_or_prepare_restart(state, cluster, request)
         if restart is None:
             return state.recorded_cluster() or cluster

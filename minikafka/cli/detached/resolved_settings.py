@@ -23,6 +23,7 @@ from minikafka.core.config.unused import configs_without_effect
 from minikafka.harness.image_variables import parse_container_environment
 from minikafka.harness.user_files import FILE_BYTES_MAX
 from minikafka.system import expand_home
+lazy from minikafka.cli.serving.container_clients import address_for_containers
 
 _ADDITIONS = ("--topic ", "--input ")
 """Settings for which a restart can do nothing that the running cluster cannot do."""
@@ -49,8 +50,6 @@ def resolve_settings(request: StartRequest) -> dict[str, str]:
     )
     host, port = up.listener_address(options, config)
     if options.containers is not None:
-        from minikafka.cli.serving.container_clients import address_for_containers
-
         host = address_for_containers(options)  # Docker may have been started since
     log_level = parse_log_level(options.log_level)
     values = asdict(options) | {

@@ -9,15 +9,14 @@ from msgspec.structs import replace
 
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import CommandFailed
+lazy from minikafka.cli.serving.open_addresses import warn_about_open_addresses
+lazy from minikafka.cli.serving.up import check_options
 
 
 def warn_about_addresses_to_open(options: UpOptions) -> None:
     """Print the addresses that other machines will be able to reach."""
     if not _may_choose_hosts(options):
         return  # loading the brokers here would delay the start
-    from minikafka.cli.serving.open_addresses import warn_about_open_addresses
-    from minikafka.cli.serving.up import check_options
-
     try:
         with redirect_stderr(io.StringIO()):  # the start repeats the warnings
             cluster, *_ = check_options(replace(options, input=(), import_from=()))

@@ -5,14 +5,12 @@ from __future__ import annotations
 import asyncio
 import os
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 from minikafka.cli.discovery.failover_connections import FailoverCluster
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.core.base.errors import ConnectionLost
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.cli.discovery.container_address import find_container_address
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 DEFAULT_PORT = 9092
 _DEFAULT_BROKERS = 3
@@ -33,8 +31,6 @@ async def connect(servers: str | None, security: ClientSecurity | None, timeout_
                 return cluster
             await cluster.close()
     if any(name.startswith("KAFKA_") for name in os.environ):
-        from minikafka.cli.discovery.container_address import find_container_address
-
         servers = find_container_address()
     return await FailoverCluster.connect(servers or candidates[0], timeout_s, security)
 

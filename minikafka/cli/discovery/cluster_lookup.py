@@ -16,7 +16,7 @@ import os
 from collections.abc import Mapping
 from contextlib import closing, suppress
 from functools import cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec import Struct
 
@@ -46,10 +46,12 @@ from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.core.base.cluster_variables import BROKERS_VARIABLE, CONFIG_VARIABLE, HTTP_VARIABLE, REGISTRY_VARIABLE
 from minikafka.system import join_shell_command
-
-if TYPE_CHECKING:
-    from minikafka.cli.discovery.declared_addresses import DeclaredAddresses
-    from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.cli.discovery.bootstrap import DEFAULT_PORT, cluster_id_at
+lazy from minikafka.cli.discovery.declared_addresses import DeclaredAddresses, read_declared_addresses
+lazy from minikafka.cli.discovery.start_request import format_restart_command
+lazy from minikafka.cli.settings.broker_settings import read_properties
+lazy from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.core.security.extra import MissingExtra
 
 DEFAULT_REGISTRY = "http://127.0.0.1:8081"
 _PROBE_S = 10.0
@@ -215,8 +217,6 @@ def _print_once(note: str) -> None:
 
 
 def _has_default_address(cluster: RecordedCluster, option: AddressOption) -> bool:
-    from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
-
     if option == "--http":
         return has_default_http_api(cluster)
     return share_a_broker(f"127.0.0.1:{DEFAULT_PORT}", cluster.bootstrap_servers)
@@ -252,8 +252,6 @@ def _describe_cluster_if_same(
     command: str, url: str, brokers: ClusterAddresses, timeout_s: float
 ) -> Mapping[str, Any] | None:
     """Return what the API at a URL reports; None unless it answers and has these brokers."""
-    from minikafka.cli.discovery.bootstrap import cluster_id_at
-
     servers = str(brokers.bootstrap_servers)
     with suppress(ClusterUnreachable, ConnectionError), closing(ApiClient(command, url, timeout_s)) as api:
         described = api.describe_cluster()
@@ -269,15 +267,11 @@ def _find_declared_addresses() -> DeclaredAddresses | None:
     file = find_project_file()
     if file is None:
         return None
-    from minikafka.cli.discovery.declared_addresses import read_declared_addresses
-
     return read_declared_addresses(file)
 
 
 def _broker_to_try(command: str, declared: DeclaredAddresses) -> str | None:
     """Return the declared broker; None if it is the default one, for which `connect` has fallbacks."""
-    from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
-
     if declared.broker is None:
         raise ClusterUnreachable(command, f"{_NO_ADDRESS}; {advise_start('--bootstrap-server')}")
     return None if declared.broker == f"127.0.0.1:{DEFAULT_PORT}" else declared.broker
@@ -310,8 +304,6 @@ def _wait_for_project_cluster(command: str, timeout_s: float) -> RecordedCluster
         if (cluster := state.cluster_if_ready()) is not None:
             return cluster
         if not state.is_cluster_starting_or_running():
-            from minikafka.cli.discovery.start_request import format_restart_command
-
             if state.is_foreground:
                 return None
             killed = state.recorded_cluster()
@@ -329,11 +321,6 @@ def _wait_for_project_cluster(command: str, timeout_s: float) -> RecordedCluster
 def _load_client_security(path: str | None) -> ClientSecurity | None:
     if path is None:
         return None
-    # These modules take longer to load than many commands take to run.
-    from minikafka.cli.settings.broker_settings import read_properties
-    from minikafka.cluster.client.client_security import ClientSecurity
-    from minikafka.core.security.extra import MissingExtra
-
     try:
         return ClientSecurity(read_properties(path, "--command-config"))
     except MissingExtra as error:

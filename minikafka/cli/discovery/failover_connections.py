@@ -16,18 +16,15 @@ from collections import deque
 from collections.abc import Callable, Collection, Coroutine, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
+from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, NoResponse, RequestNotSent
 from minikafka.cluster.remote.surveyed_cluster import LOOKUPS, SurveyedCluster
 from minikafka.core.base.errors import ConnectionLost
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.client_security import ClientSecurity
-    from minikafka.cluster.client.connection import ClientConnection
-
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 _HEAD_START_S = 0.5
 """How long a broker has before the next one is asked, too."""

@@ -19,6 +19,7 @@ from minikafka.cli.discovery.project_state import (
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.system import join_shell_command
+lazy from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 
 DEFAULT_HTTP = "http://127.0.0.1:8080"
 
@@ -83,7 +84,6 @@ def find_owner_of_brokers(cluster_id: str | None, advertised: str) -> RecordedCl
 
 def share_a_broker(first: str, second: str) -> bool:
     """Return True if two lists of addresses have one in common."""
-    from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 
     def normalize_addresses(text: str) -> set[tuple[str, int]]:
         return {

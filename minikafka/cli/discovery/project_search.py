@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Literal
 
 from minikafka.system import is_owned_by_user
+lazy from minikafka.cli.settings.project_file import is_meant_for_up
 
 PROJECT_FILE = "minikafka.toml"
 _REPOSITORY_MARKS = (".git", ".hg")
@@ -43,8 +44,6 @@ def find_project_file(report_skipped: Callable[[Path, SkipReason], object] = lam
         if level and not is_owned_by_user(path):
             report_skipped(path, "other user")
             return None
-        from minikafka.cli.settings.project_file import is_meant_for_up
-
         if is_meant_for_up(path):
             return path
         report_skipped(path, "other purpose")

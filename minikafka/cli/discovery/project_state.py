@@ -21,6 +21,7 @@ from typing import Any, Literal
 import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
+lazy import psutil
 
 from minikafka.cli.discovery.project_search import find_project_file, folders_up_to_repository_root
 from minikafka.cli.terminal.failures import CommandFailed
@@ -169,8 +170,6 @@ class ProjectState:
         except OSError, msgspec.DecodeError:
             return None
         if not cluster.directory and self.is_cluster_running():
-            import psutil
-
             with suppress(psutil.Error):
                 return replace(cluster, directory=psutil.Process(cluster.process_id).cwd())
         return cluster

@@ -17,6 +17,7 @@ from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
 from minikafka.cli.settings.up_options import UpOptions, flags_for_field
 from minikafka.harness.user_files import FILE_BYTES_MAX
 from minikafka.system import join_shell_command, shell_command_in_directory
+lazy from minikafka.harness.passwords import MASK, make_password_masker
 
 _INPUT_FILE = re.compile(r"((?:[\w.-]+=)?@)\s*(.+?)\s*")
 
@@ -114,8 +115,6 @@ def recorded_request(cluster: RecordedCluster) -> StartRequest:
 
 def format_up_command(typed: Mapping[str, Any]) -> str:
     """Return the command line of these options, with `***` in place of passwords."""
-    from minikafka.harness.passwords import MASK, make_password_masker  # its patterns would delay each start
-
     config = typed.get("config", ())
     values = {
         **typed,

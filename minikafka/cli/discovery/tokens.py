@@ -7,6 +7,7 @@ from urllib.parse import quote, urlsplit
 
 from minikafka.cli.discovery.project_state import RecordedCluster, running_clusters
 from minikafka.core.base.cluster_variables import REGISTRY_VARIABLE, TOKEN_VARIABLE
+lazy from minikafka.broker.net.listening import is_this_machine
 
 
 def _address(url: str | None) -> tuple[str, int] | None:
@@ -46,8 +47,6 @@ def registry_url_with_token(url: str) -> str:
         return url
     token = cluster.token if (cluster := _cluster_at(url)) else None
     if cluster is None and TOKEN_VARIABLE in os.environ and address == _address(os.environ.get(REGISTRY_VARIABLE)):
-        from minikafka.broker.net.listening import is_this_machine
-
         # The variable can also name another vendor's registry, which must not learn the token.
         token = os.environ[TOKEN_VARIABLE] if is_this_machine(address[0]) else None
     return url.replace("//", f"//token:{quote(token.strip(), safe='')}@", 1) if token else url

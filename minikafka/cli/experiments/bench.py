@@ -22,6 +22,7 @@ from minikafka.cli.terminal.running import interrupt_on_signals
 from minikafka.core.base.words import escape_control_characters
 from minikafka.harness.user_files import read_text
 from minikafka.system import discard_buffered_stdout, is_closed_pipe
+lazy from minikafka.bench.report import charts, page
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,8 +101,6 @@ def print_results_and_write_reports(
 
 
 def _write_report_files(results: ExperimentResults, output: OutputOptions, bars: tuple[str, str] | None) -> None:
-    from minikafka.bench.report import charts, page
-
     if output.json is not None:
         data = msgspec.json.encode(results.as_dict())
         Path(output.json).write_bytes(msgspec.json.format(data) + b"\n")

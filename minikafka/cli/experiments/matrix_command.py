@@ -6,7 +6,6 @@ import json
 from collections.abc import Iterator, Sequence
 from contextlib import closing
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from minikafka.cli.arguments.parsing import check_output_path
 from minikafka.cli.experiments.engines import CLIENTS, translate_simulation_errors
@@ -24,10 +23,10 @@ from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import format_count
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
-
-if TYPE_CHECKING:
-    from minikafka.bench.matrix.results import CellResult
-    from minikafka.bench.matrix.table import Cell
+lazy from minikafka.bench.matrix.all_tables import select_matrix_cells
+lazy from minikafka.bench.matrix.page import render_page
+lazy from minikafka.bench.matrix.results import SEEDS_MAX, CellResult, describe_run, results_to_json, summarize_cell
+lazy from minikafka.bench.matrix.table import LETTERS, Cell
 
 COMMAND = "minikafka matrix"
 _SEEDS_AT_ONCE = 5
@@ -63,8 +62,6 @@ def run_delivery_guarantee_matrix(
         elif as_json:
             show_data(json.dumps({"cells": [result.as_dict() for result in results]}))
         elif explain or not is_stdout_terminal():
-            from minikafka.bench.matrix.results import summarize_cell
-
             for result in results:
                 show_text(summarize_cell(result))
         elif results:
@@ -76,8 +73,6 @@ def run_delivery_guarantee_matrix(
 
 
 def _select_cells(rows: Sequence[str], faults: Sequence[str], *, everything: bool) -> list[Cell]:
-    from minikafka.bench.matrix.all_tables import select_matrix_cells
-
     with translate_errors(COMMAND):
         cells = select_matrix_cells(rows, [name.strip().lower() for name in faults])
     if everything or rows or faults:
@@ -90,8 +85,6 @@ def _run_cells(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
 
     Ctrl-C ends the runs early. Returns the cells that have run.
     """
-    from minikafka.bench.matrix.results import SEEDS_MAX, CellResult
-
     results = [CellResult(cell) for cell in cells]
     with suppress_interrupt():
         _run_seeds_and_add_results(results, range(seeds))
@@ -128,17 +121,12 @@ def _run_cell_and_print_events(cell: Cell, seed: int, *, as_json: bool) -> int:
     if as_json:
         show_data(report.text)
         return 0
-    from minikafka.bench.matrix.results import describe_run
-
     show_text("\n".join(describe_run(cell, json.loads(report.text))))
     return 0
 
 
 def _write_matrix_page(path: Path, results: Sequence[CellResult]) -> None:
     """Write the page, and the results beside it, from which `make docs` writes the page again."""
-    from minikafka.bench.matrix.page import render_page
-    from minikafka.bench.matrix.results import results_to_json
-
     path.write_text(render_page(results), encoding="utf-8")
     path.with_suffix(".json").write_text(results_to_json(results), encoding="utf-8")
 
@@ -157,8 +145,6 @@ def _show_tables(results: Sequence[CellResult]) -> None:
         for number, row in zip(numbers, rows, strict=True):
             show_text(f"{number:>3}  {row.title}")
         show_text("")
-    from minikafka.bench.matrix.table import LETTERS
-
     least = min(result.runs for result in results)
     show_text(
         f"{', '.join(f'{key} {word}' for key, word in LETTERS.items())}; – nothing in {format_count(least, 'run')}"

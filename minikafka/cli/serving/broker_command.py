@@ -43,6 +43,8 @@ from minikafka.core.config.values import NEWEST_RELEASE, BrokerConfig, ConfigErr
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.wire.releases import normalize_kafka_version
 from minikafka.system import WAKING_SIGNALS, expand_home, install_signal_handlers
+lazy from minikafka.cli.serving.container_volumes import find_volume_for_logs
+lazy from minikafka.cluster.client.voter_discovery import find_voters
 
 COMMAND = "minikafka broker"
 HOST = "127.0.0.1"
@@ -131,8 +133,6 @@ def _resolve_data(arguments: BrokerArguments, config: Mapping[str, str], typed: 
     """Return the data directory without `--data`; an empty text keeps the logs in memory."""
     named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
     if os.environ.get(CONTAINER_VARIABLE) and typed.keys().isdisjoint(("log.dirs", "log.dir")):
-        from minikafka.cli.serving.container_volumes import find_volume_for_logs
-
         return find_volume_for_logs(arguments, config) or named
     return named
 
@@ -213,8 +213,6 @@ def _bootstrap_servers(options: StandaloneOptions) -> list[Address]:
 
 async def _discover_voters(options: StandaloneOptions, servers: list[Address]) -> StandaloneOptions:
     """Return the options with the voters that one of the servers names."""
-    from minikafka.cluster.client.voter_discovery import find_voters
-
     config = BrokerConfig.parse(options.node_id, options.config)
     timeout_s = config.initial_broker_registration_timeout_ms / 1000
     with contextlib.closing(StandaloneSecurity(options)) as security:

@@ -21,6 +21,7 @@ from minikafka.core.config.listeners import client_listeners, controller_listene
 from minikafka.core.config.names import unknown_configs_with_suggestions
 from minikafka.core.config.unused import configs_without_effect
 from minikafka.harness.image_variables import ImageSettings, parse_container_environment
+lazy from minikafka.cli.serving.broker_command import run_broker
 
 COMMAND = "minikafka up"
 _SHARED_OPTIONS = ("from_env", "config", "properties", "version", "advertised_host", "in_container")
@@ -55,8 +56,6 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
     if data is None or _should_container_run_whole_cluster(image, Path(data), is_needed=bool(only_up)):
         every = None if listens else "0.0.0.0"
         return up(replace(options, host=options.host or every, data=data))
-    from minikafka.cli.serving.broker_command import run_broker
-
     if set(only_up) - {"data"}:
         raise UsageFailed(
             COMMAND,

@@ -12,14 +12,11 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator
 from contextlib import ExitStack, asynccontextmanager, suppress
-from typing import TYPE_CHECKING
 
+from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.addresses import format_host_port, host_for_clients
 from minikafka.system import IS_LINUX
-
-if TYPE_CHECKING:
-    from minikafka.cluster.cluster import AsyncCluster
 
 _ANSWER_BYTES_MAX = 8
 

@@ -19,6 +19,8 @@ from importlib.util import spec_from_file_location
 from pathlib import Path
 from typing import Any
 
+lazy from minikafka.http.app import web_console_files_by_path
+
 _LIBRARIES = ("cramjam", "xxhash")
 """Those that brokers import on use. They have compiled modules, so they cannot be kept as text."""
 _REGISTRY_LIBRARIES = ("proto_schema_parser", "google.protobuf.json_format", "jsonschema")
@@ -36,8 +38,6 @@ def installation_fingerprint() -> str:
 def keep_code_in_memory(*, has_console: bool, has_registry: bool) -> None:
     """Make the later imports of a cluster independent of the installed files."""
     if has_console:
-        from minikafka.http.app import web_console_files_by_path
-
         web_console_files_by_path()
     for name in (*_LIBRARIES, *(_REGISTRY_LIBRARIES if has_registry else ())):
         with suppress(ImportError):  # an extra is not installed

@@ -10,13 +10,17 @@ import os
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import hashlib
 
 from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.system import is_private_to_user, user_temporary_folder
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.client_settings import ConnectionDetails
+lazy from minikafka.cli.settings.broker_settings import format_client_security_properties, show_warnings
+lazy from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
+lazy from minikafka.cluster.security.listener_logins import DEFAULT_USERS
+lazy from minikafka.core.base.properties import client_properties_file, security_lines
+lazy from minikafka.core.config.values import ConfigError
+lazy from minikafka.core.security.sasl.login_modules import parse_login_module
 
 _JAAS = "sasl.jaas.config"
 _PROVIDER = {
@@ -39,10 +43,6 @@ class PrintedLogin:
 
     def format(self, access: ConnectionDetails) -> str:
         """Return lines of a properties file, and say on stderr what they lack."""
-        from minikafka.cli.settings.broker_settings import format_client_security_properties, show_warnings
-        from minikafka.cluster.security.client_settings import client_settings
-        from minikafka.core.base.properties import client_properties_file, security_lines
-
         lines = format_client_security_properties(self._command, access)
         if access.user is None or access.mechanism == "OAUTHBEARER" or self._may_print(*access.user):
             return lines
@@ -61,10 +61,6 @@ class PrintedLogin:
 
     def _may_print(self, user: str, password: str) -> bool:
         """Return True for the default password, and for one that is on the command line already."""
-        from minikafka.cluster.security.listener_logins import DEFAULT_USERS
-        from minikafka.core.config.values import ConfigError
-        from minikafka.core.security.sasl.login_modules import parse_login_module
-
         public = [*DEFAULT_USERS.items(), *parse_key_value_pairs("--user", self._typed.get("users", ())).items()]
         for name, text in parse_key_value_pairs("--config", self._typed.get("config", ())).items():
             if name.endswith(_JAAS):
@@ -83,8 +79,6 @@ class PrintedLogin:
 
 def _write_private_file(servers: str, content: str) -> Path:
     """Write a file whose folder is named after the brokers' addresses, so that a saved output survives a restart."""
-    import hashlib
-
     folder = user_temporary_folder(f"minikafka-login-{hashlib.sha256(servers.encode()).hexdigest()[:16]}")
     folder.mkdir(0o700, exist_ok=True)
     if not is_private_to_user(folder):

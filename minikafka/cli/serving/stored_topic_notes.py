@@ -13,6 +13,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.words import escape_control_characters
 from minikafka.system import chain_shell_commands, join_shell_command
+lazy from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
 
 
 class StoredTopicNotes(Struct, frozen=True):
@@ -44,8 +45,6 @@ class StoredTopicNotes(Struct, frozen=True):
 
     def report_differences(self, spec: TopicSpec) -> None:
         """Print a note if an existing topic differs from its declaration."""
-        from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
-
         name = spec.name
         if self.edited_topics is not None and name not in self.edited_topics:
             return

@@ -11,10 +11,11 @@ import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from functools import partial
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from msgspec import Struct
 from msgspec.structs import asdict, replace
+lazy import psutil
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.net.network import Transport
@@ -48,11 +49,31 @@ from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
 from minikafka.system import is_alive
-
-if TYPE_CHECKING:
-    from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
-    from minikafka.harness.image_variables import ImageSettings
-    from minikafka.schema_registry.registry_server import SchemaRegistryServer
+lazy from minikafka.cli.discovery.port_owner import describe_port_owner
+lazy from minikafka.cli.serving import container_clients
+lazy from minikafka.cli.serving.container import start_from_container_environment
+lazy from minikafka.cli.serving.container_clients import describe_opened_ports, registry_url_for_containers
+lazy from minikafka.cli.serving.container_volumes import find_volume_for_logs
+lazy from minikafka.cli.serving.installation import keep_code_in_memory
+lazy from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
+lazy from minikafka.cli.serving.up_topics import create_topics, read_declared_input
+lazy from minikafka.cli.serving.without_docker import (
+    avoid_used_unpublished_ports,
+    forward_advertised_ports,
+    min_brokers_for_replication,
+    rewrite_listeners_for_localhost,
+)
+lazy from minikafka.cli.settings.broker_settings import (
+    merge_broker_config_sources,
+    read_container_settings,
+    warn_about_unused_settings,
+)
+lazy from minikafka.cli.settings.loopback_listeners import keep_listeners_on_loopback
+lazy from minikafka.cli.settings.typed_configs import refuse_harmful_typed_configs, refuse_unread_security_configs
+lazy from minikafka.cluster.nodes.file_hosting import read_stored_cluster
+lazy from minikafka.core.config.listeners import client_listeners
+lazy from minikafka.harness.image_variables import ImageSettings
+lazy from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
 BROKERS = 3
 HOST = "127.0.0.1"
@@ -109,12 +130,8 @@ def run_cluster_until_signal(options: UpOptions, work: _Work) -> int:
         CommandFailed: a port is in use, files cannot be imported, or a topic could not be created.
     """
     if options.in_container:
-        from minikafka.cli.serving.container import start_from_container_environment
-
         return start_from_container_environment(options, partial(_run_in_foreground, work))
     if os.environ.get(CONTAINER_VARIABLE) and options.data is None:
-        from minikafka.cli.serving.container_volumes import find_volume_for_logs
-
         options = replace(options, data=find_volume_for_logs(options))
     return _run_in_foreground(work, options)
 
@@ -164,8 +181,6 @@ def serve_cluster(
                 await start_cluster_or_fail_command(cluster, options, config.get("listeners"))
                 stack.push_async_callback(cluster.close)
                 if image and not options.in_container:
-                    from minikafka.cli.serving.without_docker import forward_advertised_ports
-
                     await stack.enter_async_context(forward_advertised_ports(cluster, options.command))
                 if server is not None:
                     stack.push_async_callback(server.close)
@@ -206,9 +221,6 @@ def check_options(
         server = _build_http_server(cluster, options)
         specs += topics_from_environment(image, specs, len(cluster.brokers)) if image else []
         if specs or options.input:
-            from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
-            from minikafka.cli.serving.up_topics import create_topics, read_declared_input
-
             given = read_declared_input(cluster, options, specs)
             notes = StoredTopicNotes(cluster, options.command, up_command, options.topics)
             keep_notes(notes)
@@ -258,8 +270,6 @@ def _validate_host_options(options: UpOptions) -> None:
 
 def make_process_liveness_check(process_id: int) -> Callable[[], bool]:
     """Return a predicate that is not deceived by a later process with the same id."""
-    import psutil
-
     try:
         return partial(is_alive, psutil.Process(process_id))
     except (psutil.Error, OverflowError) as error:
@@ -289,8 +299,6 @@ def listener_address(options: UpOptions, config: Mapping[str, str]) -> tuple[str
 def _build_cluster_for_containers(
     options: UpOptions, config: dict[str, str], image: ImageSettings | None
 ) -> AsyncCluster:
-    from minikafka.cli.serving import container_clients
-
     port = container_clients.remove_configured_listeners(options, config) or PORT
     port = port if options.first_port is None else options.first_port
     listeners = container_clients.listener_configs(options, config, port)
@@ -339,8 +347,6 @@ def _build_cluster(options: UpOptions, config: Mapping[str, str], image: ImageSe
         )
     schema_registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
     if unread := security_of(cluster).unread_configs:
-        from minikafka.cli.settings.typed_configs import refuse_unread_security_configs
-
         refuse_unread_security_configs(parse_key_value_pairs("--config", options.config), unread)
     schema_registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
     for warning in caught:
@@ -363,8 +369,6 @@ def _assign_listed_ports(cluster: AsyncCluster, ports: Sequence[int]) -> None:
 
 
 def _warn_about_replaced_listeners(cluster: AsyncCluster, command: str) -> None:
-    from minikafka.core.config.listeners import client_listeners
-
     brokers = brokers_of(cluster)
     kept = [listener.name for listener in brokers.listeners.first]
     for listener in client_listeners(brokers.configs[cluster.brokers[0]].explicit, HOST):
@@ -376,8 +380,6 @@ def _stored_broker_count(options: UpOptions) -> int | None:
     """Return the number of first brokers in `--data`; None if no cluster has run there."""
     if not options.data:
         return None
-    from minikafka.cluster.nodes.file_hosting import read_stored_cluster
-
     stored = read_stored_cluster(options.data)
     return len(stored.first_brokers) if stored is not None and stored.runs else None
 
@@ -393,8 +395,6 @@ def default_broker_count(options: UpOptions, image: ImageSettings | None) -> int
     # A volume at the directory of another image belongs to a single broker.
     if not image or not (image.config or (options.in_container and options.data not in (None, OWN_DATA_DIRECTORY))):
         return BROKERS
-    from minikafka.cli.serving.without_docker import min_brokers_for_replication
-
     # A compose file publishes only the ports of the brokers that it has.
     return max(1, len(image.voters), 1 if options.in_container else min_brokers_for_replication(image.config))
 
@@ -402,8 +402,6 @@ def default_broker_count(options: UpOptions, image: ImageSettings | None) -> int
 def refuse_harmful_configs(options: UpOptions) -> None:
     """Raise ValueError if a config of the options is unknown, or names a folder that would stay empty."""
     if options.config:
-        from minikafka.cli.settings.typed_configs import refuse_harmful_typed_configs
-
         names = list(parse_key_value_pairs("--config", options.config))
         # `rewrite_listeners_for_localhost` reads this config of Kafka 2.
         names = [name for name in names if not (options.from_env and name == "advertised.port")]
@@ -418,13 +416,6 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
     is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not configs_without_effect(typed):
         return None, typed
-    from minikafka.cli.settings.broker_settings import (
-        merge_broker_config_sources,
-        read_container_settings,
-        warn_about_unused_settings,
-    )
-    from minikafka.cli.settings.loopback_listeners import keep_listeners_on_loopback
-
     image = read_container_settings(options.command) if options.from_env else None
     config = merge_broker_config_sources(
         options.properties,
@@ -436,8 +427,6 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
     if not options.in_container and options.host is None and options.containers is None:
         keep_listeners_on_loopback(config, typed, options.advertised_host)
     if image and not options.in_container:
-        from minikafka.cli.serving.without_docker import avoid_used_unpublished_ports, rewrite_listeners_for_localhost
-
         brokers = options.brokers or default_broker_count(options, image)
         rewrite_listeners_for_localhost(config, options, has_client=has_client, brokers=brokers)
         avoid_used_unpublished_ports(config, options, brokers)
@@ -459,8 +448,6 @@ async def _serve_http_while_work_runs(
     registry_url = cluster.schema_registry_url if has_registry else None
     for_containers = None
     if options.containers is not None:
-        from minikafka.cli.serving.container_clients import describe_opened_ports, registry_url_for_containers
-
         print_to_stderr(f"{options.command}: {describe_opened_ports(cluster, options)}")
         for_containers = registry_url and registry_url_for_containers(options.containers, registry_url)
     loading = asyncio.create_task(_preload_request_handlers(server))
@@ -483,8 +470,6 @@ async def _print_addresses_and_wait(started: StartedCluster) -> None:
     await asyncio.sleep(_FIRST_CLIENTS_S)
     # If no file descriptor is free, or the package is gone already, modules are loaded on use.
     with contextlib.suppress(OSError, ImportError):
-        from minikafka.cli.serving.installation import keep_code_in_memory
-
         keep_code_in_memory(has_console=started.http_url is not None, has_registry=started.registry_url is not None)
     await _wait_until_data_is_deleted(started.cluster)
 
@@ -593,8 +578,6 @@ async def _preload_request_handlers(server: HttpServer | None) -> None:
 
 
 def _describe_port_owner(*ports: int) -> str:
-    from minikafka.cli.discovery.port_owner import describe_port_owner
-
     return describe_port_owner(ports)
 
 

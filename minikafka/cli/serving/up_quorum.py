@@ -11,6 +11,7 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base.errors import KafkaError
 from minikafka.system import chain_shell_commands
+lazy from minikafka.cluster.nodes.file_hosting import read_stored_cluster
 
 _ELECTION_S = 45.0
 """Long enough for an election with Kafka's own timeouts."""
@@ -21,11 +22,8 @@ def voter_count(options: UpOptions, config: Mapping[str, str], brokers: int) -> 
     configured = _configured_voter_count(config)
     if options.voters is not None or options.controllers or not 1 < configured <= brokers:
         return options.voters
-    if options.data:
-        from minikafka.cluster.nodes.file_hosting import read_stored_cluster
-
-        if (stored := read_stored_cluster(options.data)) and stored.runs:
-            return None  # a stored cluster keeps its voters
+    if options.data and (stored := read_stored_cluster(options.data)) and stored.runs:
+        return None  # a stored cluster keeps its voters
     return configured
 
 

@@ -12,6 +12,9 @@ from typing import Any
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.nodes.hosting import DataDirectoryDamaged
 from minikafka.system import chain_shell_commands, expand_home
+lazy from minikafka.cli.discovery.start_request import format_up_command
+lazy from minikafka.cluster.importing.partition_directories import find_partitions
+lazy from minikafka.cluster.importing.segment_files import ImportRefused
 
 
 @contextmanager
@@ -32,10 +35,6 @@ def describe_rescue(data: str, typed: Mapping[str, Any], *, is_running: bool = F
     Args:
         typed: the options on the command line, which the command repeats.
     """
-    from minikafka.cli.discovery.start_request import format_up_command
-    from minikafka.cluster.importing.partition_directories import find_partitions
-    from minikafka.cluster.importing.segment_files import ImportRefused
-
     folder = Path(os.path.abspath(expand_home(data)))
     sources = []
     for directory in sorted(folder.glob("broker-*")):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -17,12 +16,11 @@ from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.core.base.errors import KafkaError
-
-if TYPE_CHECKING:
-    from minikafka.cli.serving.up_input import StartInput
-    from minikafka.cluster.nodes.file_hosting import FileHosting
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.harness.input_sources import InputSource
+from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.cli.serving.loaded_inputs import has_loaded_inputs, remember_inputs
+lazy from minikafka.cli.serving.up_input import StartInput, produce_initial_records, read_initial_records
+lazy from minikafka.cluster.nodes.file_hosting import FileHosting
+lazy from minikafka.harness.input_sources import InputSource
 
 
 class Edits(Struct, frozen=True):
@@ -43,8 +41,6 @@ def read_declared_input(cluster: AsyncCluster, options: UpOptions, specs: Sequen
     """Return the records of `--input`, or None without that option."""
     if not options.input:
         return None
-    from minikafka.cli.serving.up_input import read_initial_records
-
     partitions = brokers_of(cluster).configs[cluster.brokers[0]].num_partitions
     return read_initial_records(options.input, specs, partitions)
 
@@ -112,15 +108,11 @@ async def create_topics(
             if not exists or (spec in specs and name not in stored):
                 await _create_topic(cluster, spec, initial_input)
         for source in sources:
-            from minikafka.cli.serving.up_input import produce_initial_records
-
             _save_input_progress(files, name, is_unfinished=True)
             action = f"write the --input of topic {name!r} from {source.file or 'its template'}"
             with _translate_kafka_error(command, action):
                 await produce_initial_records(cluster, source)
         if sources:
-            from minikafka.cli.serving.loaded_inputs import remember_inputs
-
             remember_inputs(cluster, name, sources)
             _save_input_progress(files, name, is_unfinished=False)
 
@@ -170,8 +162,6 @@ def _report_missing_input(
     is_unfinished: bool,
 ) -> None:
     """Print a note about a topic that is not filled again, unless it has this input already."""
-    from minikafka.cli.serving.loaded_inputs import has_loaded_inputs
-
     if all(log.log_start_offset == log.log_end_offset for log in logs):
         notes.report_skipped_input(topic, "has had records, which have expired or were deleted")
     elif not has_loaded_inputs(notes.cluster, topic, sources, logs):

@@ -9,7 +9,6 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.cluster_config import resolve_config_providers
@@ -20,10 +19,9 @@ from minikafka.core.config.listeners import has_secured_listener
 from minikafka.core.config.names import unknown_configs_with_suggestions
 from minikafka.core.config.unused import configs_without_effect
 from minikafka.system import expand_home, read_limited
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.client_settings import ConnectionDetails
-    from minikafka.harness.image_variables import ImageSettings
+lazy from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
+lazy from minikafka.cluster.security.java_options import configs_from_kafka_opts
+lazy from minikafka.harness.image_variables import ImageSettings, parse_container_environment
 
 
 def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
@@ -65,8 +63,6 @@ def merge_broker_config_sources(
     """
     config: dict[str, str] = {}
     if "KAFKA_OPTS" in os.environ:
-        from minikafka.cluster.security.java_options import configs_from_kafka_opts
-
         config = configs_from_kafka_opts(os.environ)
     config |= read_properties(path) if path else {}
     config |= variables or {}
@@ -89,8 +85,6 @@ def read_container_settings(command: str) -> ImageSettings:
     Raises:
         ValueError: a variable is invalid, or its file cannot be read.
     """
-    from minikafka.harness.image_variables import parse_container_environment
-
     image = parse_container_environment(os.environ)
     if "zookeeper.connect" in image.config and not image.voters:
         line = (
@@ -112,8 +106,6 @@ def format_client_security_properties(command: str, access: ConnectionDetails) -
 
     If a client needs more to log in, write a line about that.
     """
-    from minikafka.cluster.security.client_settings import client_settings
-
     if access.lacks:
         show_warnings(command, [f"to log in, a client must add {' and '.join(access.lacks)}"])
     return security_lines(client_settings("java", access))

@@ -12,6 +12,12 @@ from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.core.config.own import JAAS_FILE
 from minikafka.system import expand_home
+lazy from minikafka.cli.settings.broker_settings import read_properties
+lazy from minikafka.cluster.cluster_config import resolve_config_providers
+lazy from minikafka.cluster.listeners.provider_keys import file_url_to_path
+lazy from minikafka.cluster.security.config_providers import PLACEHOLDER
+lazy from minikafka.core.config.values import ConfigError
+lazy from minikafka.harness.input_sources import split_topic_prefix
 
 _FILE_CONFIGS = ("ssl.keystore.location", "ssl.truststore.location", "sasl.oauthbearer.jwks.endpoint.url", JAAS_FILE)
 """The configs that name a file. Their names can have the prefix of a listener."""
@@ -42,8 +48,6 @@ def _declared_paths(options: UpOptions, declared: Mapping[str, Any]) -> Iterator
     for folder in declared.get("import_from", ()):
         yield "serve the records in", expand_home(folder)
     for text in declared.get("input", ()):
-        from minikafka.harness.input_sources import split_topic_prefix
-
         _, source = split_topic_prefix(text, {}, "--input")
         if text in options.input and source.startswith("@"):
             yield "serve the content of", os.path.expanduser(source.removeprefix("@").strip())
@@ -59,18 +63,12 @@ def _declared_configs(properties: str | None, pairs: tuple[str, ...]) -> dict[st
     with suppress(ValueError):  # the start reports it
         config = parse_key_value_pairs("--config", pairs)
         if properties and os.path.isfile(expand_home(properties)):  # a pipe can be read only once
-            from minikafka.cli.settings.broker_settings import read_properties
-
             config = read_properties(properties) | config
     return config
 
 
 def _paths_in_configs(config: Mapping[str, str]) -> Iterator[str]:
     if any("${" in text for text in config.values()):
-        from minikafka.cluster.cluster_config import resolve_config_providers
-        from minikafka.cluster.security.config_providers import PLACEHOLDER
-        from minikafka.core.config.values import ConfigError
-
         for text in config.values():
             for _, path, key in PLACEHOLDER.findall(text):
                 if path:
@@ -81,8 +79,6 @@ def _paths_in_configs(config: Mapping[str, str]) -> Iterator[str]:
         if name.endswith(_FILE_CONFIGS):
             location = text.strip().removeprefix("=")
             if location.lower().startswith("file:"):
-                from minikafka.cluster.listeners.provider_keys import file_url_to_path
-
                 location = str(file_url_to_path(location))
             yield location
 

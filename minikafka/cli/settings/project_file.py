@@ -15,6 +15,8 @@ from typing import Any
 from minikafka.cli.settings.up_options import DOCKER_HOST_NAME, UP_OPTIONS
 from minikafka.harness.toml_files import parse_toml
 from minikafka.harness.user_files import read_text
+lazy from minikafka.broker.requests.protocol_names import did_you_mean
+lazy from minikafka.core.config.names import is_broker_config
 
 _FIELDS = {
     flag.removeprefix("--"): name
@@ -115,9 +117,6 @@ def _describe_key_outside_of_up(key: str) -> str:
 
 
 def _describe_unknown_key(key: str, value: object) -> str:
-    from minikafka.broker.requests.protocol_names import did_you_mean
-    from minikafka.core.config.names import is_broker_config
-
     name, _ = next(_flatten({key: value}))
     if is_broker_config(name):
         return f"{name} is a broker config; move it to the table [up.config]"

@@ -6,6 +6,7 @@ and the limits of each option.
 
 from __future__ import annotations
 
+from annotationlib import Format, get_annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -161,7 +162,7 @@ def _define_options(
 ) -> dict[str, OptionDefinition]:
     """Return the definition of each field that has a help, by the field's name."""
     kinds = {"bool": bool, "int": int, "int | tuple[int, ...]": int, "str": str, "tuple[str, ...]": tuple}
-    annotations = options_class.__annotations__
+    annotations = get_annotations(options_class, format=Format.STRING)
     return {
         name: OptionDefinition(flags_for_field(name), kinds[annotations[name].removesuffix(" | None")], text, title)
         for title, section in sections.items()

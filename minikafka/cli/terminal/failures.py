@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from minikafka.cli.terminal.text import write_text
 from minikafka.core.base.words import escape_control_characters, shorten_message
 from minikafka.system import discard_buffered_stdout, is_closed_pipe, use_utf8_output
+lazy from minikafka.core.base.errors import KafkaError
 
 INTERRUPTED = 130
 """The exit code of a command that was interrupted before it had done its work."""
@@ -45,8 +46,6 @@ class ClusterUnreachable(CommandFailed):
 @contextmanager
 def translate_errors(command: str) -> Iterator[None]:
     """Turn Kafka and socket errors into `CommandFailed`, `ValueError` and its notes into `UsageFailed`."""
-    from minikafka.core.base.errors import KafkaError
-
     try:
         yield
     except KafkaError as error:

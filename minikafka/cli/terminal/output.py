@@ -9,7 +9,10 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, TextIO
+from typing import TextIO
+
+lazy import rich.progress
+lazy import rich.table
 
 from minikafka.cli.terminal.failures import suppress_closed_pipe
 from minikafka.cli.terminal.text import (
@@ -22,9 +25,7 @@ from minikafka.cli.terminal.text import (
     write_text,
 )
 from minikafka.core.base.words import escape_control_characters
-
-if TYPE_CHECKING:
-    from rich.progress import Progress
+lazy from minikafka.cli.terminal.tables import lay_out_fields, lay_out_table
 
 _BAR_WIDTH = 16
 
@@ -100,8 +101,6 @@ def show_table(title: str | None, columns: Sequence[str], rows: Iterable[Sequenc
     Args:
         keys: the number of columns that name a row, which each part of a split table repeats.
     """
-    from minikafka.cli.terminal.tables import lay_out_table
-
     if not (rows := list(rows)):
         return
     if title is not None:
@@ -112,8 +111,6 @@ def show_table(title: str | None, columns: Sequence[str], rows: Iterable[Sequenc
 
 def show_fields(title: str, fields: Mapping[str, str | None]) -> None:
     """Show the properties of one thing on the terminal, one below the other, except those without a value."""
-    from minikafka.cli.terminal.tables import lay_out_fields
-
     given = {name: value for name, value in fields.items() if value}
     write_marked_lines(sys.stdout, [[printable(Heading(title))], *lay_out_fields(given, terminal_width(sys.stdout))])
 
@@ -127,19 +124,16 @@ def suppress_interrupt() -> Iterator[None]:
         print_to_stderr("interrupted")
 
 
-def progress_bar(*, counts_steps: bool = True) -> Progress:
+def progress_bar(*, counts_steps: bool = True) -> rich.progress.Progress:
     """Return a progress bar on stderr, a context manager; it disappears when it ends.
 
     The description comes last and wraps, so that it cannot push the bar off the screen.
     """
-    from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
-    from rich.table import Column
-
-    return Progress(
-        BarColumn(bar_width=_BAR_WIDTH, table_column=Column(no_wrap=True)),
-        *([MofNCompleteColumn(table_column=Column(no_wrap=True))] if counts_steps else []),
-        TimeRemainingColumn(table_column=Column(no_wrap=True)),
-        TextColumn("{task.description}", markup=False, table_column=Column(overflow="fold")),
+    return rich.progress.Progress(
+        rich.progress.BarColumn(bar_width=_BAR_WIDTH, table_column=rich.table.Column(no_wrap=True)),
+        *([rich.progress.MofNCompleteColumn(table_column=rich.table.Column(no_wrap=True))] if counts_steps else []),
+        rich.progress.TimeRemainingColumn(table_column=rich.table.Column(no_wrap=True)),
+        rich.progress.TextColumn("{task.description}", markup=False, table_column=rich.table.Column(overflow="fold")),
         console=create_console(stderr=True, soft_wrap=True),  # lines above the bar are wrapped already
         transient=True,
         speed_estimate_period=3600,  # rich would forget the steps of more than 30 seconds ago, and show no time

@@ -8,6 +8,8 @@ from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
 from minikafka.core.config.authorizer import STANDARD_AUTHORIZER
 from minikafka.core.wire.versions import ApiKey
+lazy from minikafka.core.security.acl import WILDCARD, Acl, PatternType, Permission
+lazy from minikafka.core.security.authorization import Operation, ResourceType
 
 _FIELDS = (
     "resource_type", "resource_name", "resource_pattern_type", "principal", "host", "operation",
@@ -79,10 +81,6 @@ class AclAdmin:
     async def _create_acls(
         self, permission: str, user: str, operation: str, resource_names: dict[str, str | None]
     ) -> None:
-        # Imported here because few clusters have an authorizer.
-        from minikafka.core.security.acl import WILDCARD, Acl, PatternType, Permission
-        from minikafka.core.security.authorization import Operation, ResourceType
-
         resources = {kind: name for kind, name in resource_names.items() if name is not None}
         acls = []
         for kind, name in (resources or {"cluster": "kafka-cluster"}).items():

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.admin.controller import send_controller_request, wait_for_metadata_change
 from minikafka.cluster.brokers import Brokers
@@ -11,9 +10,7 @@ from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.metadata.image_parts import CLIENT_METRICS_RESOURCE
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.requests.client_metric import PushedMetrics
+lazy from minikafka.broker.requests.client_metric import PushedMetrics
 
 
 @with_argument_type_checks

@@ -29,6 +29,8 @@ from minikafka.core.security.sasl.login_modules import (
     parse_login_module,
 )
 from minikafka.unpatched.files import Path, os
+lazy from minikafka.broker.net.tls.client_context import client_context
+lazy from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
 
 _PROTOCOLS = {
     "PLAINTEXT": "if it expects TLS or SASL, set security.protocol to SSL, SASL_PLAINTEXT or SASL_SSL",
@@ -74,8 +76,6 @@ class ClientSecurity:
         if protocol.startswith("SASL_"):
             self._login, self._user = _parse_login_and_credentials(settings)
         if protocol.endswith("SSL"):
-            from minikafka.broker.net.tls.client_context import client_context
-
             self._context = client_context(ListenerConfigs("CLIENT", (settings,)))
 
     async def connect(self, host: str, port: int, client_id: str, timeout_s: float) -> ClientConnection:
@@ -90,8 +90,6 @@ class ClientSecurity:
         """
         if client == "java":
             return {**self.settings, "bootstrap.servers": servers}
-        from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
-
         access = ConnectionDetails(servers, self._protocol)
         if self._context is not None:
             trusted = self._store_pem_path("ssl.truststore")

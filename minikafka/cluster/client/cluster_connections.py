@@ -10,7 +10,8 @@ from __future__ import annotations
 import uuid
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Self
+from typing import Any, Self
+lazy import random
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, build_readable_request
@@ -23,11 +24,7 @@ from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, Fetc
 from minikafka.core.wire.message_fields import replace_fields
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from random import Random
-
-    from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 CLIENT_ID = "minikafka"
 REQUEST_TIMEOUT_S = 30.0
@@ -395,7 +392,7 @@ class TopicLeaders:
                 self._ids[topic.name] = uuid.UUID(topic.topic_id)
         self._topics = topics
 
-    async def refresh_until_known(self, rng: Random) -> None:
+    async def refresh_until_known(self, rng: random.Random) -> None:
         """Wait until the names and ids of all topics are stored."""
         backoff = Backoff(rng)
         while not self.is_cached:

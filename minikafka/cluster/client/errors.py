@@ -3,14 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
+lazy import random
 
 from minikafka.core.base.errors import RETRIABLE, ConnectionLost, ErrorCode, KafkaError
 from minikafka.unpatched import asyncio
-
-if TYPE_CHECKING:
-    from random import Random
-
 
 RETRIES = 30
 RETRY_S = 0.1
@@ -68,7 +64,7 @@ async def with_retries[T](
 class Backoff:
     """Exponential backoff with jitter. Counterpart: ExponentialBackoff of the Java client."""
 
-    def __init__(self, rng: Random) -> None:
+    def __init__(self, rng: random.Random) -> None:
         self._draws = rng
         self._failures = 0
 

@@ -14,6 +14,7 @@ from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.config.values import ConfigError
 from minikafka.core.security.sasl.login_modules import login_module_class_name
 from minikafka.unpatched import asyncio
+lazy from minikafka.broker.net.tls.client_context import client_context
 
 logger = BrokerLogger(__name__)
 
@@ -34,8 +35,6 @@ class InterBrokerConnector:
         self._login = _broker_login(security) if link.name in security.logins else None
         self._context = None
         if link.protocol.endswith("SSL"):
-            from minikafka.broker.net.tls.client_context import client_context
-
             self._context = client_context(security.configs_of(link))
         self._reported: set[str] = set()
 

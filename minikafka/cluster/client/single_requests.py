@@ -13,7 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from itertools import count, repeat
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.values import Headers, OutgoingRecord, to_outgoing_records
@@ -40,9 +40,8 @@ from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceResponse, ProduceTopic
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.cluster_connections import RemoteCluster
+lazy from minikafka.broker.requests.protocol_names import parse_api_key
+lazy from minikafka.cluster.client.cluster_connections import RemoteCluster
 
 # Versions that identify topics by name; later ones use topic ids (KIP-516, KIP-951).
 _PRODUCE_VERSION = 11
@@ -318,8 +317,6 @@ class Client:
             ValueError: there is no such API or version.
         """
         if not isinstance(key, ApiKey):
-            from minikafka.broker.requests.protocol_names import parse_api_key
-
             key = parse_api_key(key)
         if not key.min <= version <= key.max:
             raise ValueError(f"{key.pascal_case_name} has the versions {key.min} to {key.max}, not {version}")

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Literal, TypeAlias
+from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Write
-    from minikafka.broker.clients.writes import Trouble
+lazy from minikafka.broker.clients.write import Write
+lazy from minikafka.broker.clients.writes import Trouble
 
 DuplicateReason: TypeAlias = Literal["unknown", "unacknowledged", "slow-response", "sent-again"]
 

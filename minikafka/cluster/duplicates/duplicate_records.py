@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.duplicates.duplicate import Duplicate
-    from minikafka.cluster.duplicates.write_index import WriteIndex
-    from minikafka.cluster.views.partition_state import Record
+lazy from minikafka.cluster.brokers import Brokers
+lazy from minikafka.cluster.duplicates.duplicate import Duplicate
+lazy from minikafka.cluster.duplicates.finder import find_duplicates
+lazy from minikafka.cluster.duplicates.write_index import WriteIndex
+lazy from minikafka.cluster.views.partition_state import Record
 
 
 class DuplicateRecords:
@@ -52,14 +51,10 @@ class DuplicateRecords:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no running leader.
         """
-        from minikafka.cluster.duplicates.finder import find_duplicates
-
         return find_duplicates(self._brokers.logs.committed_records(topic), by, index_writes(self._brokers, topic))
 
 
 def index_writes(brokers: Brokers, topic: str) -> WriteIndex:
     """Return the writes of a topic's partitions that have a running leader."""
-    from minikafka.cluster.duplicates.write_index import WriteIndex
-
     logs = {number: brokers.view.leader_log(topic, number) for number in brokers.view.partitions(topic)}
     return WriteIndex(brokers.clients.writes, topic, {number: log for number, log in logs.items() if log is not None})

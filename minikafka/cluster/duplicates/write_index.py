@@ -6,13 +6,12 @@ from bisect import bisect_right
 from collections.abc import Mapping
 from functools import cached_property
 from operator import attrgetter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Write
-    from minikafka.broker.clients.writes import Trouble, WriteLedger
-    from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.broker.clients.write import Write
+lazy from minikafka.broker.clients.writes import Trouble, WriteLedger
+lazy from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 
 class StoredWrite(NamedTuple):

@@ -15,6 +15,7 @@ from minikafka.core.config.keys import ConfigInput
 from minikafka.core.config.values import BrokerConfig, ConfigError, format_config_value
 from minikafka.core.wire.releases import RELEASES, normalize_kafka_version
 from minikafka.faults import Restart
+lazy from minikafka.cluster.security.unenforced_configs import refuse_unenforced_configs
 
 _PORT_MAX = 65_535
 _FIXED = (*LISTENER_CONFIGS, "listener.security.protocol.map", "controller.listener.names", "node.id", "broker.id")
@@ -78,8 +79,6 @@ def _validate_config_changes(
     texts = {name: format_config_value(value) for name, value in config_for_all_brokers(config_changes).items()}
     for listener in listeners:
         if listener.protocol != "PLAINTEXT":
-            from minikafka.cluster.security.unenforced_configs import refuse_unenforced_configs
-
             refuse_unenforced_configs(listener, {**config.explicit, **texts})
     return texts
 

@@ -8,6 +8,7 @@ from typing import TypeAlias
 from minikafka.cluster.brokers import Brokers, UnknownEndpoint
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.faults import Disconnect, DropConnects, DropIdle, Ending, Endpoint, Heal, NetworkPartition, SetLink
+lazy from minikafka.broker.requests.protocol_names import did_you_mean
 
 Endpoints: TypeAlias = Endpoint | Iterable[Endpoint]
 
@@ -150,7 +151,5 @@ def _as_endpoint_tuple(argument_name: str, endpoints: Endpoints) -> tuple[Endpoi
 def _unknown_client_message(name: str, brokers: Collection[int], clients: Collection[str]) -> str:
     if name.isdecimal() and int(name) in brokers:
         return f"no client has the id {name!r}; for the broker, write {name} without quotes"
-    from minikafka.broker.requests.protocol_names import did_you_mean
-
     hint = did_you_mean(name, clients)
     return f"no client with the id {name!r} has sent a request yet{hint}"

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import uuid
 
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.requests.request_journal import ClientTraffic
@@ -16,14 +17,10 @@ from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.seeds import Seeds
-
-if TYPE_CHECKING:
-    from uuid import UUID
-
-    from minikafka.broker.requests.fault_rule import FaultRule
-    from minikafka.broker.requests.fault_rules import ActiveFault
-    from minikafka.broker.requests.request_log import RequestLog
-
+lazy from minikafka.broker.requests.fault_rule import FaultRule
+lazy from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
+lazy from minikafka.broker.requests.request_log import RequestLog
+lazy from minikafka.cluster.views.fault_events import record_first_firing
 
 IS_RANDOM_FAULT = ContextVar("is_random_fault", default=False)
 """True in the tasks of `Simulation.chaos`, whose faults may come after the last request."""
@@ -76,8 +73,6 @@ class RequestFaults:
         return self._check_and_add(rule, must_fire=False)
 
     def _check_and_add(self, rule: FaultRule, *, must_fire: bool) -> ActiveFault:
-        from minikafka.broker.requests.fault_rule import FaultRule
-
         if not isinstance(rule, FaultRule):
             raise TypeError(f"rule must be a FaultRule, not {rule!r}")
         brokers = tuple(self._brokers())
@@ -87,10 +82,6 @@ class RequestFaults:
         return self._run(self._add, rule, must_fire)  # type: ignore[no-any-return]  # what `_add` returns
 
     def _add(self, rule: FaultRule, must_fire: bool) -> ActiveFault:
-        # Imported with the first rule, because most clusters have none.
-        from minikafka.broker.requests.fault_rules import FaultRules
-        from minikafka.cluster.views.fault_events import record_first_firing
-
         rules = self._traffic.rules
         if rules is None:
             rules = self._traffic.rules = FaultRules(
@@ -105,11 +96,9 @@ class RequestFaults:
 
     def request_log(self) -> RequestLog:
         """Return the log of client requests."""
-        from minikafka.broker.requests.request_log import RequestLog
-
         return RequestLog(self._traffic.journal, self._topic_name, self._require_known_node)
 
-    def _topic_name(self, topic_id: UUID) -> str | None:
+    def _topic_name(self, topic_id: uuid.UUID) -> str | None:
         """Return the name of a topic, or None if the topic no longer exists."""
         try:
             return self._view.image().topic_names.get(topic_id)
@@ -167,8 +156,6 @@ class RequestFaults:
         Raises:
             ValueError: the API, the error or the broker does not exist.
         """
-        from minikafka.broker.requests.fault_rule import FaultRule
-
         rule = FaultRule(
             api,
             error=error,
@@ -205,8 +192,6 @@ class RequestFaults:
         Raises:
             ValueError: the API or the broker does not exist.
         """
-        from minikafka.broker.requests.fault_rule import FaultRule
-
         rule = FaultRule(
             api,
             drop=True,

@@ -22,6 +22,14 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image_parts import BrokerImage
 from minikafka.system import expand_home
 from minikafka.unpatched.files import Path, os
+lazy from minikafka.cluster.importing.imported_disks import (
+    build_broker_storages,
+    build_imported_metadata_image,
+    describe_imported_topics,
+)
+lazy from minikafka.cluster.importing.imported_logs import abort_open_transactions, load_log, newest_replica_directories
+lazy from minikafka.cluster.importing.partition_directories import find_partitions
+lazy from minikafka.cluster.snapshots.restored_metadata import encode_metadata_snapshot, store_metadata
 
 ImportSource: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
 
@@ -41,8 +49,6 @@ class Importer:
 
     def __init__(self, source: ImportSource) -> None:
 
-        from minikafka.cluster.importing.partition_directories import find_partitions
-
         paths = [source] if isinstance(source, str | os.PathLike) else source
         if not isinstance(paths, Iterable):
             raise TypeError(f"import_from must be a directory or a list of them, not {source!r}")
@@ -55,18 +61,6 @@ class Importer:
         Raises:
             ImportRefused: a log is damaged, or it has an old message format.
         """
-        from minikafka.cluster.importing.imported_disks import (
-            build_broker_storages,
-            build_imported_metadata_image,
-            describe_imported_topics,
-        )
-        from minikafka.cluster.importing.imported_logs import (
-            abort_open_transactions,
-            load_log,
-            newest_replica_directories,
-        )
-        from minikafka.cluster.snapshots.restored_metadata import encode_metadata_snapshot, store_metadata
-
         hosting = cluster.hosting
         assert isinstance(hosting, LocalHosting)
         config = cluster.configs[cluster.ids[0]]

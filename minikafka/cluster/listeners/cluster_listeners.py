@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.core.base.arguments import require_one_of
 from minikafka.core.config.values import BrokerConfig
+lazy from minikafka.core.config.listeners import client_listeners
 
 _PORT_MAX = 65_535
 _PROTOCOLS = ("plaintext", "ssl", "sasl_plaintext", "sasl_ssl")
@@ -119,8 +120,6 @@ def resolve_cluster_listeners(
         )
     listeners: tuple[ClientListener, ...] = ()
     if any(name in config.explicit for name in LISTENER_CONFIGS):
-        from minikafka.core.config.listeners import client_listeners
-
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
         listeners = override_listener_address(host, port, listeners, advertised_host, protocol)

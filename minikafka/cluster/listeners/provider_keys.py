@@ -6,8 +6,12 @@ Counterparts: JwksFileVerificationKeyResolver, RefreshingHttpsJwks; KIP-768.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlsplit
+lazy import http.client
+lazy import ssl
+lazy import urllib.error
+lazy import urllib.request
 
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.text_files import decode_text_file
@@ -18,11 +22,9 @@ from minikafka.core.security.sasl.login_modules import parse_login_module
 from minikafka.system import read_limited
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path
-
-if TYPE_CHECKING:
-    import ssl
-
-    from minikafka.broker.broker import Broker
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.broker.net.tls.client_context import client_context
+lazy from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
 
 logger = BrokerLogger(__name__)
 
@@ -35,9 +37,7 @@ _PAUSE_MS_MIN = 1000
 
 def file_url_to_path(url: str) -> Path:
     """Return the path of a `file:` URL, also of one with a drive of Windows (RFC 8089)."""
-    from urllib.request import url2pathname
-
-    return Path(url2pathname(urlsplit(url).path))
+    return Path(urllib.request.url2pathname(urlsplit(url).path))
 
 
 class OauthProviderKeys:
@@ -106,8 +106,6 @@ class OauthProviderKeys:
             logger.warning("the former keys stay in use: %s", error)
 
     def _update_verifier_from_jwks(self, data: bytes) -> None:
-        from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
-
         if data == self._data:
             return
         try:
@@ -119,13 +117,11 @@ class OauthProviderKeys:
             raise ConfigError(f"{KEY_SET}={self._url}: {error}{hint}") from error
 
     def _read_jwks(self) -> bytes:
-        from http.client import HTTPException
-
         try:
             if self._is_file:
                 return read_limited(file_url_to_path(self._url))
             return _download(self._url, self._context)
-        except (OSError, ValueError, HTTPException) as error:
+        except (OSError, ValueError, http.client.HTTPException) as error:
             cause = error if hasattr(error, "code") else getattr(error, "reason", None) or error
             reason = " ".join(str(getattr(cause, "strerror", None) or cause).split())
             fix = "" if self._is_file else "; start the provider, or name a file: with its keys"
@@ -136,22 +132,18 @@ class OauthProviderKeys:
 
 def _provider_tls_context(configs: ListenerConfigs) -> ssl.SSLContext:
     """Return the TLS settings for the provider: as in Kafka, the `ssl.*` options of JAAS."""
-    from minikafka.broker.net.tls.client_context import client_context
-
     text = configs.get_listener_override("sasl.jaas.config", "OAUTHBEARER")
     options = {} if text is None else parse_login_module(text).options
     return client_context(ListenerConfigs("PROVIDER", (options,)))
 
 
 def _download(url: str, context: ssl.SSLContext | None) -> bytes:
-    from urllib import error, request
-
     # Java ignores the proxies of the environment, too.
-    opener = request.build_opener(request.ProxyHandler({}), request.HTTPSHandler(context=context))
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
     try:
         with opener.open(url, timeout=_TIMEOUT_S) as response:
             data: bytes = response.read(_BYTES_MAX)
-    except error.HTTPError as refusal:
+    except urllib.error.HTTPError as refusal:
         refusal.close()
         raise
     return data

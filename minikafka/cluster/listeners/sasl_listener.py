@@ -31,6 +31,8 @@ from minikafka.core.security.sasl.login_modules import parse_login_module
 from minikafka.core.security.sasl.sasl_session import SaslRequest, SaslSession
 from minikafka.core.security.sasl.scram_exchange import SCRAM_MECHANISMS, ScramAccount, ScramExchange
 from minikafka.core.wire.versions import SERVED, ApiKey
+lazy from minikafka.core.metadata.delegation_tokens import scram_account_for_token
+lazy from minikafka.core.metadata.scram_credentials import scram_credential
 
 _MECHANISM = "OAUTHBEARER"
 _PREFIX = "sasl.oauthbearer."
@@ -275,14 +277,10 @@ class SaslListener:
     def _scram_account(self, mechanism: int, name: str, is_token: bool) -> ScramAccount | None:
         image = self._broker().image
         if self._link_users and name in self._link_users and not is_token:
-            from minikafka.core.metadata.scram_credentials import scram_credential
-
             salt = self._chance.randbytes(_SALT_LENGTH)
             password = self._link_users[name].encode()
             return ScramAccount(name, scram_credential(mechanism, password, salt))
         if is_token:
-            from minikafka.core.metadata.delegation_tokens import scram_account_for_token
-
             salt = self._chance.randbytes(_SALT_LENGTH)
             return scram_account_for_token(image, name, mechanism, salt)
         credential = image.scram_credentials.get((name, mechanism))

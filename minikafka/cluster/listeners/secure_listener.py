@@ -6,7 +6,8 @@ import re
 import weakref
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import ssl
 
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import Connection, FrameHandler, ResponseSlot
@@ -21,11 +22,20 @@ from minikafka.core.security.sasl.sasl_session import SaslSession
 from minikafka.core.security.session import Session
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import os
-
-if TYPE_CHECKING:
-    import ssl
-
-    from minikafka.cluster.listeners.sasl_listener import SaslListener
+lazy from minikafka.broker.net.tls.keystores import KeyStore
+lazy from minikafka.broker.net.tls.server_context import (
+    has_client_certificate_expired,
+    load_key,
+    server_context,
+    suite_is_enabled,
+)
+lazy from minikafka.broker.net.tls.tls_transport import TlsTransport
+lazy from minikafka.cluster.listeners.sasl_listener import SaslListener
+lazy from minikafka.core.security.tls.certificate_names import (
+    NoMatchingRule,
+    apply_principal_mapping_rules,
+    distinguished_name,
+)
 
 logger = BrokerLogger(__name__)
 
@@ -102,8 +112,6 @@ class SecureListener:
         self._broker = broker
         self._sasl: SaslListener | None = None
         if listener.protocol.startswith("SASL_"):
-            from minikafka.cluster.listeners.sasl_listener import SaslListener
-
             self._sasl = SaslListener(lambda: self._configs, broker, handler, rng, link_users)
         self.handler: FrameHandler = self._sasl or handler
         self._has_tls = listener.protocol in ("SSL", "SASL_SSL")
@@ -130,8 +138,6 @@ class SecureListener:
         """Raise `ConfigError` if these dynamic configs would change the keystore or truststore to an unusable one."""
         present, changed = self._configs, self._configs_with(dynamic)
         if self._has_tls and any(present.get_text(name) != changed.get_text(name) for name in _OF_STORES):
-            from minikafka.broker.net.tls.server_context import server_context
-
             server_context(changed, self._listener.protocol)
 
     async def load_jwks(self, config: BrokerConfig) -> None:
@@ -152,9 +158,6 @@ class SecureListener:
 
     def use_tls_key(self, pem: bytes) -> None:
         """Use this key and its certificate, until the configs or files of TLS change."""
-        from minikafka.broker.net.tls.keystores import KeyStore
-        from minikafka.broker.net.tls.server_context import load_key
-
         self._context_of = None  # a new context resumes no session of the old certificate
         load_key(self._tls_context(), KeyStore(pem, None))
 
@@ -168,8 +171,6 @@ class SecureListener:
             connection.session = SaslSession(self._sasl, partial(_close_after_failed_login, weakref.ref(connection)))
         if not self._has_tls:
             return connection
-        from minikafka.broker.net.tls.tls_transport import TlsTransport
-
         return TlsTransport(self._tls_context(), connection, partial(self._on_tls_handshake, connection))
 
     def _tls_context(self) -> ssl.SSLContext:
@@ -177,8 +178,6 @@ class SecureListener:
         configs = self._configs
         present = (*map(configs.get_text, _OF_TLS), *(_modified_time_ns(configs.get_text(name)) for name in _FILES))
         if present != self._context_of:
-            from minikafka.broker.net.tls.server_context import server_context
-
             try:
                 self._context = server_context(configs, self._listener.protocol)
             except ConfigError as error:
@@ -191,8 +190,6 @@ class SecureListener:
 
     def _on_tls_handshake(self, connection: Connection, tls: ssl.SSLObject) -> None:
         """Check the result of a handshake, and set the user if the client has a certificate."""
-        from minikafka.broker.net.tls.server_context import has_client_certificate_expired, suite_is_enabled
-
         suite = (tls.cipher() or ("",))[0]
         if not suite_is_enabled(suite, self._configs):
             connection.close_for_client_error(f"TLS failed: ssl.cipher.suites does not have {suite}")
@@ -206,12 +203,6 @@ class SecureListener:
         if self.certified_names is not None and _common_name(tls) not in self.certified_names:
             connection.close_for_client_error(f"its certificate is for {_common_name(tls)!r}, who is not a user here")
             return
-        from minikafka.core.security.tls.certificate_names import (
-            NoMatchingRule,
-            apply_principal_mapping_rules,
-            distinguished_name,
-        )
-
         rules = self._configs.get_text("ssl.principal.mapping.rules") or "DEFAULT"
         try:
             name = apply_principal_mapping_rules(distinguished_name(certificate), rules)

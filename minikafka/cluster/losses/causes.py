@@ -7,14 +7,12 @@ it. Any other replica can lead only after an unclean election.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple, TypeAlias
 
 from minikafka.core.base.words import format_list
-
-if TYPE_CHECKING:
-    from minikafka.core.base.event_reasons import LossReason
-    from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
-    from minikafka.core.config.values import LogConfig
+lazy from minikafka.core.base.event_reasons import LossReason
+lazy from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
+lazy from minikafka.core.config.values import LogConfig
 
 Harm: TypeAlias = Literal["wiped", "damaged", "unflushed", "killed"]
 Harms: TypeAlias = Mapping["BrokerId", Mapping[Harm, int]]

@@ -4,33 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from minikafka import faults
+from minikafka.broker.event_history import EventHistory
 from minikafka.broker.leader_watch import LeaderWatch
 from minikafka.broker.ledgers import Restoration
+from minikafka.broker.partition import Partition
 from minikafka.cluster.losses.replay_facts import ReplayFacts
+from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.views.quorum_health import QuorumHealth, describe_lost_majority
-from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.events import Event
+from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 from minikafka.core.base.mappings import with_keys_from
+from minikafka.core.log.storage import Storage
+from minikafka.core.log.stored_watermarks import StoredWatermark
+from minikafka.core.metadata.image import MetadataImage, PartitionImage
 from minikafka.core.metadata.leadership import all_partitions
 from minikafka.core.metadata.names import is_internal_topic
-
-if TYPE_CHECKING:
-    from minikafka.broker.event_history import EventHistory
-    from minikafka.broker.partition import Partition
-    from minikafka.cluster.losses.causes import Harm, Harms
-    from minikafka.cluster.losses.leader_log import LeaderLog
-    from minikafka.cluster.losses.leadership import Leadership
-    from minikafka.cluster.losses.lost_batches import Loss
-    from minikafka.cluster.losses.partition_losses import PartitionLosses, SavedPartition
-    from minikafka.cluster.views.observe import ClusterView
-    from minikafka.core.base.events import Event
-    from minikafka.core.base.ids import Offset, TopicId
-    from minikafka.core.groups.committed_offsets import OffsetTable
-    from minikafka.core.log.storage import Storage
-    from minikafka.core.log.stored_watermarks import StoredWatermark
-    from minikafka.core.metadata.image import MetadataImage, PartitionImage
+lazy from minikafka.cluster.losses.causes import Harm, Harms
+lazy from minikafka.cluster.losses.leader_log import LeaderLog
+lazy from minikafka.cluster.losses.leadership import Leadership
+lazy from minikafka.cluster.losses.lost_batches import Loss
+lazy from minikafka.cluster.losses.partition_losses import PartitionLosses, SavedPartition
+lazy from minikafka.core.groups.committed_offsets import OffsetTable
 
 KEPT_BYTES_MAX = 64 << 20
 """The memory for the lost batches of a cluster. As much is read from the files of a disk that is about to fail."""
@@ -133,9 +130,6 @@ class ClusterLosses(LeaderWatch):
 
     def on_led(self, partition: Partition) -> None:
         """Begin a leadership, and compare it with the former ones."""
-        from minikafka.cluster.losses.leader_log import LeaderLog  # a cluster without topics has no leaders
-        from minikafka.cluster.losses.leadership import Leadership
-
         self.on_resigned(partition)
         leader = partition.leader
         assert leader is not None
@@ -219,8 +213,6 @@ class ClusterLosses(LeaderWatch):
     def _losses_of(self, topic_id: TopicId, partition: TopicPartition) -> PartitionLosses:
         key = topic_id, partition.partition
         if key not in self._partitions:
-            from minikafka.cluster.losses.partition_losses import PartitionLosses
-
             self._partitions[key] = PartitionLosses(partition, topic_id, self)
         return self._partitions[key]
 

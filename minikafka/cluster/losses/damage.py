@@ -6,15 +6,11 @@ Rules of this file
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership, below
 from minikafka.cluster.losses.ledger import merge_by_epoch
 from minikafka.cluster.losses.lost_batches import RangesByEpoch
 from minikafka.core.base.number_ranges import NumberRanges
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.partition_log import PartitionLog
 
 
 def holes_of(log: PartitionLog) -> NumberRanges:

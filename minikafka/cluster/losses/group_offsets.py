@@ -7,12 +7,11 @@ module keeps a reference to the table of the latest coordinator, which costs a c
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-if TYPE_CHECKING:
-    from minikafka.core.base.ids import TopicPartition
-    from minikafka.core.groups.committed_offsets import OffsetTable
-    from minikafka.core.groups.records.group_records import CommittedOffset
+lazy from minikafka.core.base.ids import TopicPartition
+lazy from minikafka.core.groups.committed_offsets import OffsetTable
+lazy from minikafka.core.groups.records.group_records import CommittedOffset
 
 
 class _Inherited(NamedTuple):

@@ -6,15 +6,13 @@ The log alone cannot show that a key was deleted, because compaction removes a t
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
+from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
+from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.transaction_markers import decode_marker
-
-if TYPE_CHECKING:
-    from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 Position: TypeAlias = tuple["LeaderEpoch", "Offset"]
 """Orders the records of a partition by age, even if a loss has made a leader reuse their offsets."""

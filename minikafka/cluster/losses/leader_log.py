@@ -15,21 +15,18 @@ from contextlib import suppress
 from copy import copy
 from heapq import merge
 from itertools import chain
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.ids import Offset
 from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.file_batches import read_batches_without_crc_check
 from minikafka.core.log.log_memory import BATCH_BYTES
-from minikafka.core.log.storage import MemoryStorage
+from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.records.batch import Batch, check_crc
-
-if TYPE_CHECKING:
-    from minikafka.core.base.ids import Offset
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.log.segment import Segment
-    from minikafka.core.log.storage import Storage
+lazy from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.log.segment import Segment
 
 _READ_BYTES = 256 << 10
 

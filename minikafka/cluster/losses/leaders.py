@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.losses.causes import Cause, Standing, Succession, standings_with_isr
 from minikafka.cluster.losses.leadership import Leadership, below
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.surroundings import Surroundings
-    from minikafka.core.base.ids import BrokerId
-    from minikafka.core.base.number_ranges import NumberRanges
+from minikafka.core.base.ids import BrokerId
+from minikafka.core.base.number_ranges import NumberRanges
+lazy from minikafka.cluster.losses.surroundings import Surroundings
 
 
 class Leaders:

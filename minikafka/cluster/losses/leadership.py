@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections import deque
 from copy import copy
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.views.known_commits import CommitPoint, epoch_ends
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
 from minikafka.core.base.number_ranges import NumberRanges
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.causes import Succession
-    from minikafka.cluster.losses.leader_log import LeaderLog
-    from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+lazy from minikafka.cluster.losses.causes import Succession
+lazy from minikafka.cluster.losses.leader_log import LeaderLog
+lazy from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.records.batch import Batch
 
 NO_OFFSETS = NumberRanges()
 """Shared by all partitions without damage or losses, so never call its `add`."""

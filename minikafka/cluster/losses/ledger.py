@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING
 
+from minikafka.core.base.ids import LeaderEpoch, ProducerId
 from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.records.batch import HEADER_BYTES, Batch
 from minikafka.core.records.transaction_markers import decode_marker
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.lost_batches import LostBatch, RangesByEpoch
-    from minikafka.core.base.ids import LeaderEpoch, ProducerId
+lazy from minikafka.cluster.losses.lost_batches import LostBatch, RangesByEpoch
 
 
 class Ledger:

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.losses.causes import Cause
+from minikafka.cluster.losses.leadership import Leadership
 from minikafka.cluster.losses.lost_batches import LostBatch, group_by_cause
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.leadership import Leadership
-    from minikafka.cluster.losses.surroundings import Surroundings
-    from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.ids import TopicPartition
+lazy from minikafka.cluster.losses.surroundings import Surroundings
 
 
 class LossEvents:

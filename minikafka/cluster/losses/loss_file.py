@@ -12,14 +12,14 @@ The structs are the stored format. Give a new field a default, and never change 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Annotated, Literal
+from typing import Annotated, Literal
 from uuid import UUID
 
 import msgspec
 from msgspec import Meta, Struct
 
 from minikafka.cluster.losses.causes import Cause, Harm, Standing
-from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX
+from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX, ClusterLosses
 from minikafka.cluster.losses.damage import holes_of
 from minikafka.cluster.losses.leader_log import LeaderLog, Piece
 from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership
@@ -34,6 +34,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.number_ranges import NumberRanges
+from minikafka.core.config.values import LogConfig
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.files.aborted_transactions import AbortedTransaction
 from minikafka.core.log.partition_log import PartitionLog
@@ -43,10 +44,6 @@ from minikafka.core.log.stored_watermarks import StoredWatermark, read_watermark
 from minikafka.core.records.batch import Batch, check_crc, split_batches
 from minikafka.system import has_rebooted_since_change
 from minikafka.unpatched.files import Path
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.cluster_losses import ClusterLosses
-    from minikafka.core.config.values import LogConfig
 
 logger = BrokerLogger(__name__)
 

@@ -9,19 +9,17 @@ A hole that has swallowed an abort marker also hides records: consumers extend t
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
+from minikafka.cluster.losses.causes import Cause, Succession
 from minikafka.cluster.losses.damage import holes_of
+from minikafka.cluster.losses.leadership import Leadership
 from minikafka.cluster.losses.lost_batches import LostBatch, count_records, keep_batch
+from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 from minikafka.core.base.number_ranges import NumberRanges
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.causes import Cause, Succession
-    from minikafka.cluster.losses.leadership import Leadership
-    from minikafka.cluster.losses.surroundings import Surroundings
-    from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import Batch
+lazy from minikafka.cluster.losses.surroundings import Surroundings
 
 
 class UnmarkedBatch(NamedTuple):

@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX, ClusterLosses
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, name_some
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.lost_batches import Loss, LostBatch
-    from minikafka.cluster.views.partition_state import Record
-    from minikafka.core.base.ids import TopicPartition
+lazy from minikafka.cluster.losses.lost_batches import Loss, LostBatch
+lazy from minikafka.cluster.views.partition_state import Record
 
 
 class _CommitIndex(NamedTuple):

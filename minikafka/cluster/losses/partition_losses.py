@@ -7,8 +7,9 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from minikafka.cluster.losses.causes import Standing
 from minikafka.cluster.losses.damage import Damage, holes_of
 from minikafka.cluster.losses.leaders import Leaders
 from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership, below
@@ -16,15 +17,12 @@ from minikafka.cluster.losses.ledger import Ledger, kept_bytes, merge_by_epoch, 
 from minikafka.cluster.losses.loss_events import LossEvents
 from minikafka.cluster.losses.lost_batches import Loss, LostBatch, LostBatchReader, RangesByEpoch, group_by_cause
 from minikafka.cluster.losses.lost_markers import LostMarkers, UnmarkedBatch
+from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
 from minikafka.core.base.number_ranges import NumberRanges
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.causes import Standing
-    from minikafka.cluster.losses.surroundings import Surroundings
-    from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
-    from minikafka.core.replication.leader import PartitionLeader
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import Batch
+lazy from minikafka.cluster.losses.surroundings import Surroundings
+lazy from minikafka.core.replication.leader import PartitionLeader
 
 
 class SavedPartition(NamedTuple):

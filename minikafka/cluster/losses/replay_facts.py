@@ -8,20 +8,17 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from minikafka.broker.ledgers import Restoration
 from minikafka.cluster.losses.group_offsets import GroupOffsets
-from minikafka.core.base.ids import ZERO_ID
+from minikafka.core.base.ids import ZERO_ID, LeaderEpoch, Offset, TopicId, TopicPartition
 from minikafka.core.base.mappings import with_keys_from
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.later_writes import LaterWrites
-    from minikafka.cluster.losses.lost_batches import LostBatch
-    from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
-    from minikafka.core.groups.committed_offsets import OffsetTable
-    from minikafka.core.groups.records.group_records import CommittedOffset
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.cluster.losses.later_writes import LaterWrites
+lazy from minikafka.cluster.losses.lost_batches import LostBatch
+lazy from minikafka.core.groups.committed_offsets import OffsetTable
+lazy from minikafka.core.groups.records.group_records import CommittedOffset
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 
 class _DatedCommit(NamedTuple):
@@ -88,8 +85,6 @@ class ReplayFacts:
                     commits[group] = _DatedCommit(commit, epoch)
         writes = known.writes
         if log.config.has_compact_policy:
-            from minikafka.cluster.losses.later_writes import LaterWrites  # most clusters never lose a record
-
             writes = writes or LaterWrites()
             writes.follow(lost.batch for lost in batches if lost.batch is not None)
         self._partitions[log.partition] = _AfterLoss(log.topic_id, commits, writes)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.losses.later_writes import Position, keep_newest, key_positions
 from minikafka.core.base.ids import TopicPartition
@@ -13,13 +12,11 @@ from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.replication.isr import effective_min_isr
-
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.cluster_losses import ClusterLosses
-    from minikafka.cluster.losses.lost_batches import Loss, LostBatch
-    from minikafka.core.base.steps import Steps
-    from minikafka.core.config.values import LogConfig
-    from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.cluster.losses.cluster_losses import ClusterLosses
+lazy from minikafka.cluster.losses.lost_batches import Loss, LostBatch
+lazy from minikafka.core.base.steps import Steps
+lazy from minikafka.core.config.values import LogConfig
+lazy from minikafka.core.metadata.image import MetadataImage
 
 _NO_LIMIT_MS = 2**63 - 1
 _FRAMING_BYTES_MAX = 32

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
-if TYPE_CHECKING:
-    from minikafka.cluster.losses.causes import Harms
-    from minikafka.cluster.losses.replay_facts import ReplayFacts
-    from minikafka.core.base.events import Event
+lazy from minikafka.cluster.losses.causes import Harms
+lazy from minikafka.cluster.losses.replay_facts import ReplayFacts
+lazy from minikafka.core.base.events import Event
 
 
 class Surroundings(Protocol):

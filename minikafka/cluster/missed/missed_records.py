@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from minikafka.cluster.missed.miss_finder import GroupMisses
-    from minikafka.cluster.missed.missed_range import MissedRange
+lazy from minikafka.cluster.missed.miss_finder import GroupMisses
+lazy from minikafka.cluster.missed.missed_range import MissedRange
 
 
 class MissedRecords:

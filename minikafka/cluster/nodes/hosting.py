@@ -10,7 +10,7 @@ import contextvars
 import uuid
 from collections.abc import Callable, Collection, Sequence
 from functools import cache
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 from msgspec import Struct
 
@@ -28,9 +28,7 @@ from minikafka.core.log.storage import Storage
 from minikafka.faults import CrashMode, Endpoint, Fault, LinkFault, Restart
 from minikafka.system import physical_memory_bytes
 from minikafka.unpatched.files import Path
-
-if TYPE_CHECKING:
-    from minikafka.cluster.nodes.node import Node
+lazy from minikafka.cluster.nodes.node import Node
 
 
 class DataDirectoryRefused(RuntimeError):

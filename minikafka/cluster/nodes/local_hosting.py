@@ -12,7 +12,6 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property
 from math import inf
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
@@ -50,10 +49,8 @@ from minikafka.faults import (
     SetLink,
     Stop,
 )
-
-if TYPE_CHECKING:
-    from minikafka.broker.net.balanced_port import BalancedPort
-    from minikafka.cluster.nodes.file_storage import FileStorage
+lazy from minikafka.broker.net.balanced_port import BalancedPort
+lazy from minikafka.cluster.nodes.file_storage import FileStorage
 
 _ENDINGS = {"close": Connection.close, "reset": Connection.reset_both_ends, "silent": Connection.blackhole}
 
@@ -326,8 +323,6 @@ class LocalHosting:
         self, listener: ClientListener, listener_index: int, choose_node: Callable[[], Node | None]
     ) -> str:
         """Open a port beside those of the brokers; see `Hosting.open_load_balancer`."""
-        from minikafka.broker.net.balanced_port import BalancedPort
-
         self._balanced = BalancedPort(
             listener.host, lambda: node.client_servers[listener_index] if (node := choose_node()) else None
         )

@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine, Mapping
 from contextlib import suppress
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -35,15 +35,13 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import ZERO_ID, BrokerId
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.config.values import BrokerConfig
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.sockets import socket
-
-if TYPE_CHECKING:
-    from minikafka.cluster.listeners.connection_gate import ConnectionGate
-    from minikafka.cluster.listeners.secure_listener import SecureListener
-    from minikafka.core.metadata.image import MetadataImage
-
+lazy from minikafka.broker.apis.quota_dispatch import QuotaDispatcher
+lazy from minikafka.cluster.listeners.connection_gate import ConnectionGate
+lazy from minikafka.cluster.listeners.secure_listener import SecureListener
 
 LOG_MEMORY_MAX_BYTES = 128 << 20
 """The default of log.memory.max.bytes for a broker with a data directory."""
@@ -149,9 +147,6 @@ class Node:
         )
         protection = None
         if listener is not None and listener.protocol != "PLAINTEXT":
-            # Imported here because most clusters are plaintext.
-            from minikafka.cluster.listeners.secure_listener import SecureListener
-
             chance = self._seeds.new_generator(f"sasl-{listener.name}")
             protection = SecureListener(listener, lambda: self.broker, handler, chance)
             handler = protection.handler
@@ -182,8 +177,6 @@ class Node:
             network.time, idle_max_ms, network.links, connection.try_close_as_idle, connection.blackhole
         )
         if self._gate is None and _has_connection_limits(self.broker.image):
-            from minikafka.cluster.listeners.connection_gate import ConnectionGate
-
             self._gate = ConnectionGate(
                 self.broker,
                 [
@@ -374,8 +367,6 @@ class Node:
                 dispatcher.authorizer = broker.authorizer
 
     def _apply_quotas(self) -> None:
-        from minikafka.broker.apis.quota_dispatch import QuotaDispatcher  # few clusters have quotas
-
         network = self._environment.network
         self._client_dispatcher = QuotaDispatcher(self.broker, self._traffic, network.links, network.time.time)
 

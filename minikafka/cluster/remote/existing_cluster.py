@@ -11,7 +11,7 @@ import os
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn, Self
+from typing import Any, NoReturn, Self
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
@@ -66,10 +66,7 @@ from minikafka.core.config.keys import ConfigInput
 from minikafka.core.config.values import format_config_value
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.client_security import ClientSecurity
-
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 __tracebackhide__ = hide_frames_of_failed_wait
 
@@ -105,8 +102,6 @@ class ExistingCluster:
         self._protocol = (settings or {}).get("security.protocol", "plaintext").lower()
         self._security: ClientSecurity | None = None
         if settings is not None:
-            from minikafka.cluster.client.client_security import ClientSecurity
-
             self._security = ClientSecurity(settings)
         self._thread = LoopThread(self._connect, self._disconnect)
         self._cleanup_log = cleanup_log or CleanupLog()

@@ -10,7 +10,7 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 from minikafka.cluster.client.cluster_connections import RemoteBroker, RemoteCluster
 from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed
@@ -25,9 +25,7 @@ from minikafka.core.base.addresses import format_host_port
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.cluster.client.client_security import ClientSecurity
+lazy from minikafka.cluster.client.client_security import ClientSecurity
 
 Agreement: TypeAlias = Literal["none", "leaders", "replicas"]
 """What the current brokers must agree on: nothing, the topics and their leaders, or also replicas and ISRs."""

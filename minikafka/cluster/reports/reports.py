@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.overview import Overview
+lazy from minikafka.cluster.brokers import Brokers
+lazy from minikafka.cluster.overview import Overview
+lazy from minikafka.cluster.reports.findings import Findings
 
 
 class Reports:
@@ -35,6 +34,4 @@ class Reports:
         A group's lag includes all topics that `wait_consumed` waits for. Internal topics appear only if they have
         a problem. The wording is for people, and may change in any release.
         """
-        from minikafka.cluster.reports.findings import Findings
-
         return Findings(self._brokers, self._overview()).text

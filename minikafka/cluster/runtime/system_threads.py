@@ -229,7 +229,7 @@ class MainThreadCall:
         self._function = function
         self._add_pending_call: Callable[[], object] | None = None
         with suppress(ImportError):  # Python can be built without it
-            import ctypes
+            import ctypes  # noqa: PLC0415
 
             # A callback of ctypes would swallow KeyboardInterrupt. `PyObject_IsTrue` passes it on.
             signature = ctypes.PYFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.py_object)

@@ -8,7 +8,6 @@ clients. Brokers in one process share a password that nothing else knows.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security.listener_logins import ListenerLogins
@@ -17,9 +16,7 @@ from minikafka.core.config.authorizer import authorizer_config
 from minikafka.core.config.values import ConfigError
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.login_modules import LoginModule, login_module_class_name
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.cluster_security import ClusterSecurity
+lazy from minikafka.cluster.security.cluster_security import ClusterSecurity
 
 LINK_MECHANISM = "sasl.mechanism.controller.protocol"
 _NAMES = "controller.listener.names"

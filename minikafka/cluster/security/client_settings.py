@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, TypeAlias
+lazy import ssl
 
 from msgspec import Struct
+lazy import aiokafka.abc
 
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.arguments import require_one_of
@@ -92,18 +94,14 @@ def _common_python_settings(access: ConnectionDetails) -> dict[str, Any]:
 def _aiokafka_settings(access: ConnectionDetails) -> dict[str, Any]:
     settings = _common_python_settings(access)
     if access.has_tls:
-        import ssl
-
         context = ssl.create_default_context(cafile=access.ca_file)
         if access.client_file is not None:
             context.load_cert_chain(access.client_file)
         settings["ssl_context"] = context
     if access.user is not None and access.mechanism == _OAUTH:
-        from aiokafka.abc import AbstractTokenProvider
-
         user = access.user[0]
 
-        class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # it has no types
+        class Tokens(aiokafka.abc.AbstractTokenProvider):  # type: ignore[misc]  # it has no types
             async def token(self) -> str:
                 return _oauth_token(user, access)
 
@@ -119,9 +117,9 @@ def _kafka_python_settings(access: ConnectionDetails) -> dict[str, Any]:
         settings["ssl_certfile"] = str(access.client_file)
     if access.user is not None and access.mechanism == _OAUTH:
         try:
-            from kafka.net.sasl.oauth import AbstractTokenProvider
+            from kafka.net.sasl.oauth import AbstractTokenProvider  # noqa: PLC0415
         except ImportError:  # kafka-python 2
-            from kafka.sasl.oauth import AbstractTokenProvider
+            from kafka.sasl.oauth import AbstractTokenProvider  # noqa: PLC0415
 
         user = access.user[0]
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -25,9 +24,11 @@ from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.tls.certificate_names import check_principal_mapping_rules
 from minikafka.unpatched.files import Path
 from minikafka.unpatched.sockets import socket
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.run_certificates import GeneratedCertificates
+lazy from minikafka.cluster.security.run_certificates import (
+    BROKER_NAME,
+    GeneratedCertificates,
+    process_wide_certificates,
+)
 
 _LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
 _OAUTH = "OAUTHBEARER"
@@ -161,8 +162,6 @@ class ClusterSecurity:
 
     def admit_only_brokers_by_certificate(self) -> None:
         """Make the listener for brokers require one of the certificates that were generated for them."""
-        from minikafka.cluster.security.run_certificates import BROKER_NAME
-
         assert self.link is not None
         self.configs[self.configs_of(self.link).listener_prefixed_name(_CLIENT_AUTH)] = "required"
         self.certified_names[self.link.name] = (BROKER_NAME,)
@@ -299,8 +298,6 @@ class ClusterSecurity:
             self.configs[configs.listener_prefixed_name(_CLIENT_AUTH)] = "required"
         if any(map(configs.is_set, _KEYS)):
             return
-        from minikafka.cluster.security.run_certificates import process_wide_certificates
-
         made = self._made = self._made or (self._certificates or process_wide_certificates)()
         self.ca_file = made.ca_file
         self._with_generated_keystore.add(listener.name)

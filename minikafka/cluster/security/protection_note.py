@@ -8,7 +8,6 @@ users or passwords, so such a start cannot be completed, and is refused.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -20,11 +19,10 @@ from minikafka.cluster.nodes.data_directory import (
 )
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.core.config.authorizer import authorizer_config
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.unpatched.files import Path
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.cluster_security import ClusterSecurity
-    from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.cluster.security.cluster_security import ClusterSecurity
+lazy from minikafka.cluster.security.scram_users import has_only_default_user
 
 
 class _Protection(msgspec.Struct, frozen=True):
@@ -90,8 +88,6 @@ class ProtectionNote:
         """
         if not self.needs_stored_users:
             return
-        from minikafka.cluster.security.scram_users import has_only_default_user
-
         # The users of an administrator stay in force if the start has a login.
         if not has_only_default_user(image, ignores_admin_api=self._in_force.login):
             raise self._login_refusal()

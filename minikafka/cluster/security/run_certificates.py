@@ -19,6 +19,7 @@ from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.config.values import ConfigError
 from minikafka.system import acquire_shared_folder_lock, release_shared_folder_lock
 from minikafka.unpatched.files import Path, make_private_directory, os, remove_tree
+lazy from minikafka.core.security.tls.authority import CertificateAuthority
 
 CLIENT_NAME = "minikafka-client"
 """The common name in the certificate for clients."""
@@ -41,9 +42,6 @@ class GeneratedCertificates:
     """
 
     def __init__(self, folder: Path, stored: bytes | None = None) -> None:
-        # Imported here because it needs the package cryptography.
-        from minikafka.core.security.tls.authority import CertificateAuthority
-
         self._folder = folder
         self._clients: dict[tuple[str, int], Path] = {}
         self._brokers: dict[frozenset[str], Path] = {}

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
+lazy import hashlib
 
 from msgspec.structs import replace
 
@@ -19,11 +20,13 @@ from minikafka.core.config.keys import ConfigInput
 from minikafka.core.config.unused import has_security_config
 from minikafka.core.config.values import ConfigError, format_config_value
 from minikafka.unpatched.files import Path, os
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.client_settings import ClientLibrary, ConnectionDetails
-    from minikafka.cluster.security.cluster_security import ClusterSecurity
-    from minikafka.cluster.security.run_certificates import GeneratedCertificates, SharedCertificates
+lazy from minikafka.cluster.security.broker_link import is_link_mapped, protect_link_in_one_process
+lazy from minikafka.cluster.security.client_settings import ClientLibrary, ConnectionDetails, client_settings
+lazy from minikafka.cluster.security.cluster_security import ClusterSecurity
+lazy from minikafka.cluster.security.run_certificates import GeneratedCertificates, SharedCertificates
+lazy from minikafka.cluster.security.scram_users import store_scram_users
+lazy from minikafka.cluster.security.secured_node import SecuredNode
+lazy from minikafka.core.config.listeners import secured_controller_listener
 
 
 def _without_tls(listeners: ClusterListeners) -> ClusterListeners:
@@ -68,15 +71,10 @@ class SecurityPlan:
         brokers.listeners = listeners = _without_tls(listeners) if brokers.is_simulated else listeners
         has_link = transport == "tcp" and not brokers.is_simulated
         if has_link and "controller.listener.names" in user_config:
-            from minikafka.core.config.listeners import secured_controller_listener
-
             link = secured_controller_listener(brokers.configs[listeners.first_id].explicit, brokers.link_host)
         is_plain = link is None and all(listener.protocol == "PLAINTEXT" for listener in listeners.first)
         if is_plain and users is None and not has_security_config(user_config):
             return
-        # Imported here because most clusters are plaintext.
-        from minikafka.cluster.security.cluster_security import ClusterSecurity
-
         texts = {name: format_config_value(value) for name, value in user_config.items()}
         security = ClusterSecurity(
             listeners.first,
@@ -95,8 +93,6 @@ class SecurityPlan:
                 "sasl.oauthbearer.jwks.endpoint.url must begin with file:"
             )
         if not is_plain:
-            from minikafka.cluster.security.secured_node import SecuredNode
-
             self._security = security
             if has_link:
                 self._protect_link(security)
@@ -104,8 +100,6 @@ class SecurityPlan:
             brokers.new_node = partial(SecuredNode, security)
 
     def _protect_link(self, security: ClusterSecurity) -> None:
-        from minikafka.cluster.security.broker_link import is_link_mapped, protect_link_in_one_process
-
         host = self._brokers.link_host
         if self.requires_login and not is_link_mapped(security.given):
             protect_link_in_one_process(security, host)
@@ -119,10 +113,6 @@ class SecurityPlan:
         data = self._brokers.data
         if data is None:
             return None
-        import hashlib
-
-        from minikafka.cluster.security.run_certificates import SharedCertificates
-
         self._kept = SharedCertificates(hashlib.sha256(os.fsencode(data)).hexdigest()[:16], Path(data))
         return self._kept.open
 
@@ -173,8 +163,6 @@ class SecurityPlan:
     async def create_users(self) -> None:
         """Store the credentials of the cluster's users in its metadata, in place of those of earlier starts."""
         if self._security is not None and self._security.logins:
-            from minikafka.cluster.security.scram_users import store_scram_users
-
             chance = self._brokers.seeds.new_generator("scram-salt")
             await store_scram_users(self._brokers.view, self._security.scram_users, chance)
 
@@ -223,8 +211,6 @@ class SecurityPlan:
             RuntimeError: the cluster is not started.
             ValueError: there is no such client, user, mechanism or listener.
         """
-        from minikafka.cluster.security.client_settings import client_settings
-
         return client_settings(client, self.connection_details(user, mechanism, listener))
 
     def connection_details(
@@ -233,8 +219,6 @@ class SecurityPlan:
         """Return what a client needs to connect; see `client_settings`."""
         if not self._brokers.addresses:
             raise RuntimeError(NOT_STARTED)
-        from minikafka.cluster.security.client_settings import ConnectionDetails
-
         chosen = self._listener_named(listener)
         servers = self._brokers.addresses[chosen.name]
         if self._security is not None:

@@ -47,7 +47,7 @@ class Supervisor:
 
     def open(self, access: ClusterAccess) -> None:
         """Begin the block, and start the command."""
-        import tempfile  # not at the top: pyfakefs loads a copy of its own for each test
+        import tempfile  # noqa: PLC0415 - pyfakefs loads a copy of its own for each test
 
         if is_open(self):
             raise RuntimeError(f"the block of the service {self.name} is already open: call service() for a second one")

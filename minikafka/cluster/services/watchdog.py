@@ -11,6 +11,8 @@ import signal
 import sys
 from subprocess import DEVNULL, Popen
 
+lazy import psutil
+
 from minikafka.cluster.runtime.system_threads import Latch, SystemThread, new_lock
 from minikafka.system import (
     ENDING_SIGNALS,
@@ -101,8 +103,6 @@ register_after_fork_in_child(WATCHDOG.leave_to_parent)
 
 def outlive(owner_pid: int) -> None:
     """Wait for the owner's exit, and kill the families that it has left. This is the watchdog's program."""
-    import psutil
-
     for signal_number in ENDING_SIGNALS:
         signal.signal(signal_number, signal.SIG_IGN)  # `killall python` is meant for the owner
     families: dict[tuple[int, int | None], ProcessFamily] = {}

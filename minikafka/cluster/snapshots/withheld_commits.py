@@ -7,7 +7,6 @@ removes the commits of both, and gives them back to the one that commits or join
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 from minikafka.cluster.snapshots.saved_cluster import Member, SavedCluster
@@ -16,9 +15,8 @@ from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, JoinGroup
 from minikafka.core.groups.records.group_records import OffsetCommitted
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.streams.streams_commands import MemberCommand
+lazy from minikafka.cluster.services.service_clients import ServiceClients
+lazy from minikafka.core.groups.streams.streams_commands import MemberCommand
 
 
 class WithheldCommits:
@@ -68,8 +66,6 @@ def groups_of_services(watchers: Sequence[object]) -> set[str]:
     """Return the groups of the open services. These belong to fixtures, because a test's own end with it."""
     if not watchers:
         return set()
-    from minikafka.cluster.services.service_clients import ServiceClients
-
     return {group for each in [*watchers] if isinstance(each, ServiceClients) for group, _ in each.members()}
 
 

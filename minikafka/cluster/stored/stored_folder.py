@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.cluster.brokers import Brokers, initial_voters
 from minikafka.cluster.losses.loss_file import LossFile
 from minikafka.cluster.nodes.file_hosting import StoredCluster
@@ -12,9 +10,7 @@ from minikafka.cluster.security.protection_note import ProtectionNote
 from minikafka.core.config.authorizer import STANDARD_AUTHORIZER, authorizer_config
 from minikafka.core.config.values import LogConfig
 from minikafka.unpatched.files import Path
-
-if TYPE_CHECKING:
-    from minikafka.cluster.security.cluster_security import ClusterSecurity
+lazy from minikafka.cluster.security.cluster_security import ClusterSecurity
 
 
 def open_folder(brokers: Brokers, voter_count: int | None, security: ClusterSecurity | None) -> None:

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from typing import TYPE_CHECKING
 
 from minikafka.broker.broker import Broker
 from minikafka.core.config.keys import ConfigInput
 from minikafka.core.config.values import BROKER_KEYS, format_config_value
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE
-
-if TYPE_CHECKING:
-    from minikafka.cluster.overview import Overview
+lazy from minikafka.cluster.overview import Overview
 
 _INTERNAL_TOPICS = {
     "offsets.topic": "__consumer_offsets",

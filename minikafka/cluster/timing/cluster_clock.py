@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Collection, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.broker import Broker
 from minikafka.cluster.nodes.hosting import Hosting
@@ -18,9 +18,7 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.clock import TimerSource
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.asyncio import sleep
-
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
+lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
 
 STEPS_MAX = 64
 GROWTH = 1.25

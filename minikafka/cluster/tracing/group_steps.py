@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.stints import Stint
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
+from minikafka.cluster.missed.missed_range import MissedRange
 from minikafka.cluster.reports.departure_words import DEPARTURES, explain_rewind
 from minikafka.cluster.waits.group_misses import GroupMisses, find_misses
 from minikafka.cluster.waits.group_view import Group, read_group
@@ -14,14 +18,8 @@ from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.steps import Steps
 from minikafka.core.base.words import format_client, format_count, format_member, name_some
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.group_progress import GroupProgress
-    from minikafka.broker.clients.stints import Stint
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.missed.missed_range import MissedRange
-    from minikafka.cluster.tracing.search import Match
-    from minikafka.cluster.tracing.write_steps import State
+lazy from minikafka.cluster.tracing.search import Match
+lazy from minikafka.cluster.tracing.write_steps import State
 
 GROUPS_MAX = 10
 """A record's history has the groups that were used last."""

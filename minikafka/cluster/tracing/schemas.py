@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.views.fetched_records import delivered_records
 from minikafka.core.base.steps import Steps
+from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.schema_topic import replay_record
 from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.stored_decoding import StoredSchemaDecoder, split_keys_and_values
-
-if TYPE_CHECKING:
-    from minikafka.cluster.views.replica_reading import CommittedLog
-    from minikafka.core.records.record_parser import DecodedRecord
+lazy from minikafka.cluster.views.replica_reading import CommittedLog
 
 _WHOLE_LOG_BYTES = 1 << 60
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from operator import attrgetter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.cluster.duplicates.duplicate_records import index_writes
 from minikafka.cluster.losses.lost_records import describe_unknown
@@ -21,16 +21,14 @@ from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
 from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.base.steps import Steps
 from minikafka.core.base.words import format_count, format_offsets
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records_in_chunks, decompressed_body
-
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.duplicates.write_index import WriteIndex
-    from minikafka.cluster.losses.lost_batches import Loss, LostBatch
-    from minikafka.cluster.tracing.schemas import Schemas
-    from minikafka.cluster.tracing.wanted import Wanted
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.records.batch import Batch
+lazy from minikafka.cluster.brokers import Brokers
+lazy from minikafka.cluster.duplicates.write_index import WriteIndex
+lazy from minikafka.cluster.losses.lost_batches import Loss, LostBatch
+lazy from minikafka.cluster.tracing.schemas import Schemas
+lazy from minikafka.cluster.tracing.wanted import Wanted
 
 MATCHES_MAX = 20
 _READ_BYTES = 64 << 10

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.tracing.group_steps import GroupSteps
 from minikafka.cluster.tracing.search import Match, Progress, Search
 from minikafka.cluster.tracing.wanted import Containing, Equal
@@ -17,10 +18,7 @@ from minikafka.core.base.steps import Steps
 from minikafka.core.base.story import Story, clip_text, format_timestamped_lines
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.metadata.names import is_internal_topic
-
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.tracing.schemas import Schemas
+lazy from minikafka.cluster.tracing.schemas import Schemas
 
 _SCHEMAS_TOPIC = "_schemas"
 _GAPS_MAX = 10
@@ -94,8 +92,6 @@ def trace_offset(brokers: Brokers, partition: TopicPartition, offset: Offset) ->
 
 
 def _read_schemas(search: Search) -> Steps[Schemas | None]:
-    from minikafka.cluster.tracing.schemas import Schemas  # few clusters have a registry
-
     (log,) = search.brokers.logs.of_partitions(_SCHEMAS_TOPIC, [0])
     if log is None:
         search.gaps.append(f"the JSON of records with a schema, because {_SCHEMAS_TOPIC}-0 has no running leader")

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka.core.base.steps import Steps, run_to_completion
-
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.tracing.trace_text import Trace
+lazy from minikafka.cluster.brokers import Brokers
+lazy from minikafka.cluster.tracing.trace_text import Trace, trace_text
 
 
 class Tracer:
@@ -46,6 +42,4 @@ class Tracer:
 
     def steps(self, text: str | bytes, topic: str | None) -> Steps[Trace]:
         """Return the work of `trace`, for a caller that lets the brokers run in between."""
-        from minikafka.cluster.tracing.trace_text import trace_text
-
         return trace_text(self._brokers, text, topic)

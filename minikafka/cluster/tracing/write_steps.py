@@ -3,22 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Literal, TypeAlias
+from typing import Literal, TypeAlias
 
 from minikafka.cluster.duplicates.finder import find_duplicates
+from minikafka.cluster.duplicates.write_index import WriteIndex
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.story import Story
 from minikafka.core.base.words import format_client, name_some
-
-if TYPE_CHECKING:
-    from minikafka.broker.clients.write import Write
-    from minikafka.broker.clients.writes import WriteLedger
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.duplicates.write_index import WriteIndex
-    from minikafka.cluster.tracing.search import Match
-    from minikafka.cluster.views.replica_reading import CommittedLog
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.broker.clients.write import Write
+lazy from minikafka.broker.clients.writes import WriteLedger
+lazy from minikafka.cluster.brokers import Brokers
+lazy from minikafka.cluster.tracing.search import Match
+lazy from minikafka.cluster.views.replica_reading import CommittedLog
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 State: TypeAlias = Literal["readable", "lost", "gone", "unknown", "unreplicated", "open", "aborted", "hidden", "held"]
 

@@ -15,7 +15,6 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.cluster.views.observe import ClusterView
@@ -24,14 +23,12 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.txn_index import NEVER
-
-if TYPE_CHECKING:
-    from minikafka.cluster.views.decided_transactions import DecidedTransactions, Outcome
-    from minikafka.cluster.views.fetched_records import Isolation
-    from minikafka.cluster.views.partition_state import PartitionState, Record
-    from minikafka.cluster.views.replica_reading import CommittedLog
-    from minikafka.core.metadata.image import PartitionImage
-    from minikafka.core.records.batch import Batch
+from minikafka.core.metadata.image import PartitionImage
+from minikafka.core.records.batch import Batch
+lazy from minikafka.cluster.views.decided_transactions import DecidedTransactions, Outcome
+lazy from minikafka.cluster.views.fetched_records import Isolation, parse_isolation
+lazy from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
+lazy from minikafka.cluster.views.replica_reading import CommittedLog
 
 # A byte limit that is larger than any log in memory.
 _EVERYTHING_BYTES = 1 << 60
@@ -51,8 +48,6 @@ class CommittedLogs:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
-        from minikafka.cluster.views.replica_reading import CommittedLog
-
         decided = None
         logs: list[CommittedLog | None] = []
         for number in self.view.partitions(topic) if numbers is None else numbers:
@@ -70,13 +65,9 @@ class CommittedLogs:
         return logs
 
     def _decided_transactions(self) -> DecidedTransactions:
-        from minikafka.cluster.views.decided_transactions import DecidedTransactions  # few tests have any
-
         return DecidedTransactions(self.view)
 
     def _with_transactions(self, log: PartitionLog, decided: DecidedTransactions) -> CommittedLog:
-        from minikafka.cluster.views.replica_reading import CommittedLog
-
         key = log.topic_id, log.partition.partition
         end = self.view.committed_end(log)
         found = decided.outcomes(log, end, self._shown.get(key, {}))
@@ -119,8 +110,6 @@ class CommittedLogs:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE if a partition has no
                 running leader.
         """
-        from minikafka.cluster.views.fetched_records import parse_isolation
-
         isolation = parse_isolation(isolation)
 
         def read(log: CommittedLog) -> Sequence[Batch]:
@@ -157,8 +146,6 @@ class CommittedLogs:
         self, topic: str, number: int, image: PartitionImage, logs: Mapping[int, PartitionLog]
     ) -> PartitionState:
         """Return the controller's decisions about a partition, and the offsets of its replicas."""
-        from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
-
         states = {
             broker: ReplicaState(log.log_start_offset, log.log_end_offset, log.high_watermark, log.last_stable_offset)
             for broker, log in logs.items()

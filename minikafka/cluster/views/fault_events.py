@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from minikafka import faults
 from minikafka.core.base.events import Event, NodeEvent
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, format_list
 from minikafka.core.metadata.names import is_internal_topic
-
-if TYPE_CHECKING:
-    from minikafka.broker.event_history import EventHistory
-    from minikafka.broker.requests.fault_rule import FaultRule
-    from minikafka.cluster.views.observe import ClusterView
+lazy from minikafka.broker.event_history import EventHistory
+lazy from minikafka.broker.requests.fault_rule import FaultRule
+lazy from minikafka.cluster.views.observe import ClusterView
 
 _NAMED_MAX = 3
 

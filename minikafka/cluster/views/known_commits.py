@@ -8,19 +8,17 @@ moment what the client was told.
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterator, Mapping
-from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeAlias
+from typing import NamedTuple, Protocol, TypeAlias
 
 from minikafka.broker.event_history import ReplicaKnowledge
 from minikafka.broker.ledgers import Restoration
+from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
 from minikafka.core.base.mappings import apply_changes
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
-    from minikafka.core.log.epoch_cache import EpochCache
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.quorum.voters import VoterSet
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.core.log.epoch_cache import EpochCache
+lazy from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.core.quorum.voters import VoterSet
 
 
 class LogOutline(Protocol):

@@ -7,7 +7,6 @@ changes nothing. Kafka counterpart: none; its tests read the brokers' ReplicaMan
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
-from typing import TYPE_CHECKING
 
 from minikafka.broker.partition import Partition
 from minikafka.cluster.nodes.node import Node
@@ -17,9 +16,7 @@ from minikafka.core.base.ids import NO_LEADER, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image import MetadataImage, PartitionImage
 from minikafka.core.quorum.voters import Voter, VoterSet
-
-if TYPE_CHECKING:
-    from minikafka.cluster.views.partition_state import MaybeNone
+lazy from minikafka.cluster.views.partition_state import MaybeNone
 
 
 def unknown_topic_error(topic: str, image: MetadataImage) -> KafkaError:

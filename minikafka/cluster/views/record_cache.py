@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from minikafka.cluster.views.partition_state import Record
-    from minikafka.core.base.ids import TopicPartition
-    from minikafka.core.records.batch import Batch
+lazy from minikafka.cluster.views.fetched_records import consumer_records
+lazy from minikafka.cluster.views.partition_state import Record
+lazy from minikafka.core.base.ids import TopicPartition
+lazy from minikafka.core.records.batch import Batch
 
 
 class RecordCache:
@@ -30,8 +29,6 @@ class RecordCache:
 
     def decode(self, partition: TopicPartition, batches: Iterable[Batch], from_offset: int) -> list[Record]:
         """Return the records of all readable batches of a partition."""
-        from minikafka.cluster.views.fetched_records import consumer_records
-
         previous = self._decoded.get(partition, {})
         current: dict[object, list[Record]] = {}
         records: list[Record] = []

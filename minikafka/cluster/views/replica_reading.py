@@ -6,15 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.cluster.views.fetched_records import Isolation, without_aborted
 from minikafka.core.base.ids import Offset
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
-
-if TYPE_CHECKING:
-    from minikafka.cluster.views.decided_transactions import Outcome
+lazy from minikafka.cluster.views.decided_transactions import Outcome
 
 
 class CommittedLog(NamedTuple):

@@ -6,13 +6,10 @@ These waits raise no error. They end at once if a fault keeps the brokers from c
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.core.base.errors import KafkaError
-
-if TYPE_CHECKING:
-    from minikafka.cluster.views.replica_reading import CommittedLog
+lazy from minikafka.cluster.views.replica_reading import CommittedLog
 
 CATCH_UP_S = 2.0
 """The limit for a delay that no known fault explains, such as a very slow link."""

@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from inspect import isawaitable
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from minikafka.cluster.polling import AsyncCondition, Condition, is_true
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
-
-if TYPE_CHECKING:
-    from minikafka.cluster.waits.group_view import Group
+lazy from minikafka.cluster.waits.group_view import Group
 
 _SHOWN_MAX = 5
 

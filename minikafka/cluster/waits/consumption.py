@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.cluster.polling import Unfinished
 from minikafka.cluster.waits.conditions import format_truncated_list
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import format_offsets
-
-if TYPE_CHECKING:
-    from minikafka.cluster.missed.miss_finder import ReadableCache
-    from minikafka.cluster.missed.missed_range import MissedRange
-    from minikafka.cluster.waits.group_view import Group, GroupOffset
-    from minikafka.cluster.waits.log_progress import RecordFinder
+lazy from minikafka.cluster.missed.miss_finder import ReadableCache
+lazy from minikafka.cluster.missed.missed_range import MissedRange
+lazy from minikafka.cluster.waits.group_view import Group, GroupOffset
+lazy from minikafka.cluster.waits.log_progress import RecordFinder
 
 _ADVICE = {
     "latest": "Set auto.offset.reset=earliest, or write them after wait_for_group",

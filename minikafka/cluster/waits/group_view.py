@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -17,9 +17,7 @@ from minikafka.core.base.words import format_count
 from minikafka.core.groups.embedded_protocol import read_assignment, read_subscription
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.cluster.views.partition_state import MaybeNone
+lazy from minikafka.cluster.views.partition_state import MaybeNone
 
 _NAMED = 9
 """The last version of OffsetFetch that has the names of topics."""

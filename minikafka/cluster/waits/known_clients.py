@@ -11,7 +11,6 @@ from enum import Enum, auto
 from functools import cache, cached_property, lru_cache
 from itertools import chain
 from math import inf
-from typing import TYPE_CHECKING
 
 from minikafka.broker.clients.claim_table import HOLD_MS
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, PartitionFetch
@@ -25,10 +24,9 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.groups.state.classic_group import CONSUMER_PROTOCOL_TYPE, subscribed_topics
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-    from minikafka.core.groups.state.consumer_group import ConsumerGroup
+lazy from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
+lazy from minikafka.core.groups.re2 import compile_regex
+lazy from minikafka.core.groups.state.consumer_group import ConsumerGroup
 
 RECONNECT_MS = 5_000
 """The time that a member has to reach its new coordinator, after it has closed the connection to the former one."""
@@ -40,8 +38,6 @@ NEXT_FETCH_MS = 100
 
 @lru_cache(maxsize=10_000)
 def _matches(regex: str, topic: str) -> bool:
-    from minikafka.core.groups.re2 import compile_regex
-
     return compile_regex(regex).matches(topic)
 
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from copy import copy
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.broker import Broker
@@ -25,9 +25,7 @@ from minikafka.core.base.coroutines import run_without_suspending
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request, build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
+lazy from minikafka.core.groups.group_coordinator import GroupCoordinator
 
 
 class LocalGroups:

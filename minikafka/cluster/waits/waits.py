@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import cached_property, partial
-from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.brokers import Brokers
@@ -24,12 +23,13 @@ from minikafka.cluster.waits.conditions import (
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.unpatched import asyncio
-
-if TYPE_CHECKING:
-    from minikafka.cluster.missed.miss_finder import GroupMisses
-    from minikafka.cluster.views.partition_state import MaybeNone, Record
-    from minikafka.cluster.waits.group_view import Group
-    from minikafka.cluster.waits.observed_cluster import ObservedCluster
+lazy from minikafka.cluster.missed.miss_finder import GroupMisses
+lazy from minikafka.cluster.views.partition_state import MaybeNone, Record
+lazy from minikafka.cluster.waits.consumption import Consumption
+lazy from minikafka.cluster.waits.group_misses import find_misses
+lazy from minikafka.cluster.waits.group_view import Group
+lazy from minikafka.cluster.waits.log_progress import RecordsCondition, records_condition
+lazy from minikafka.cluster.waits.observed_cluster import ObservedCluster
 
 _GROUP_REST_S = 0.04
 """A rebalance mostly waits for timers, so frequent checks would cost more than it does."""
@@ -57,8 +57,6 @@ class Waits:
     @cached_property
     def observed(self) -> ObservedCluster:
         """The view of the cluster that the conditions read."""
-        from minikafka.cluster.waits.observed_cluster import ObservedCluster
-
         return ObservedCluster(self._brokers)
 
     def group(self, name: str) -> Group:
@@ -95,8 +93,6 @@ class Waits:
             KafkaError: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE.
             ValueError: it is a share group.
         """
-        from minikafka.cluster.waits.group_misses import find_misses
-
         if self.observed.group(name, offsets=False).kind == "share":
             raise ValueError(f"{name!r} is a share group, which commits no offsets, so its missed records are unknown")
         misses = find_misses(self._brokers, name)
@@ -247,8 +243,6 @@ class Waits:
             RuntimeError: the cluster has dropped the group's history, because 1,000 other groups have been used since.
             ValueError: `topics` is empty, or the group is a share group, which commits no offsets.
         """
-        from minikafka.cluster.waits.consumption import Consumption
-
         condition = Consumption(
             self.observed.group_work, self.observed.record_finder, name, topics, allow_missed=allow_missed
         )
@@ -277,8 +271,6 @@ class Waits:
             TimeoutError: there are fewer records; the message says how many, and shows the last ones.
             ValueError: `count` is less than 1, so the wait would prove nothing.
         """
-        from minikafka.cluster.waits.log_progress import records_condition
-
         condition = records_condition(self.observed, topic, count, where)
         await self._wait_for(condition, timeout)
         # The caller may go on with a client, which must find these records.
@@ -287,8 +279,6 @@ class Waits:
 
     async def wait_for_record_count(self, topic: str, count: int, timeout: float | None) -> None:
         """Wait as `wait_for_records` does, but neither keep nor decode the records."""
-        from minikafka.cluster.waits.log_progress import RecordsCondition
-
         condition = RecordsCondition(self.observed, topic, count, keep_records=False)
         await self._wait_for(condition, timeout)
         await self.catch_up.wait_for_leaders(topic)

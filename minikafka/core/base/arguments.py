@@ -6,6 +6,7 @@ broker, which expects the types that a decoder returns.
 
 from __future__ import annotations
 
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import wraps
 from types import FunctionType
@@ -49,7 +50,7 @@ def with_argument_type_checks[C: Callable[..., Any]](target: C) -> C:
     Names, numbers and configs reach the function as Python's own types, not as subclasses.
     """
     if isinstance(target, FunctionType):
-        return _wrap_with_type_checks(target, _type_checks_from_annotations(target))  # type: ignore[return-value]  # wraps it
+        return _wrap_with_type_checks(target, _argument_types(target))  # type: ignore[return-value]  # wraps it
     cls: Any = target
     members: dict[str, object] = {}
     for base in reversed(cls.__mro__[:-1]):
@@ -59,9 +60,9 @@ def with_argument_type_checks[C: Callable[..., Any]](target: C) -> C:
             # A wrapper leaves the checks to the method that it calls.
             if hasattr(method, "__wrapped__"):
                 continue
-            checks = _type_checks_from_annotations(method)
-            if checks or _arguments_to_convert(method):
-                setattr(cls, name, _wrap_with_type_checks(method, checks))
+            types = _argument_types(method)
+            if _type_checks(types) or _arguments_to_convert(types):
+                setattr(cls, name, _wrap_with_type_checks(method, types))
     return target
 
 
@@ -115,28 +116,25 @@ _TYPES: Mapping[str, _Check] = {
 }
 
 
-def _type_checks_from_annotations(method: FunctionType) -> dict[str, _Check]:
+def _argument_types(method: FunctionType) -> dict[str, str]:
+    """Return the annotation of each argument as text."""
+    return {name: text for name, text in get_annotations(method, format=Format.STRING).items() if name != "return"}
+
+
+def _type_checks(types: Mapping[str, str]) -> dict[str, _Check]:
     """Return a check for each argument whose annotation is in `_TYPES`, perhaps with None."""
-    checks = {}
-    for name, annotation in method.__annotations__.items():
-        check_argument_types = None if name == "return" else _TYPES.get(annotation.removesuffix(" | None"))
-        if check_argument_types is not None:
-            checks[name] = check_argument_types
-    return checks
+    return {name: check for name, text in types.items() if (check := _TYPES.get(text.removesuffix(" | None")))}
 
 
-def _arguments_to_convert(method: FunctionType) -> frozenset[str]:
-    return frozenset(
-        name
-        for name, annotation in method.__annotations__.items()
-        if name != "return" and ("str" in annotation or "int" in annotation or "float" in annotation)
-    )
+def _arguments_to_convert(types: Mapping[str, str]) -> frozenset[str]:
+    return frozenset(name for name, text in types.items() if "str" in text or "int" in text or "float" in text)
 
 
-def _wrap_with_type_checks(method: FunctionType, checks: Mapping[str, _Check]) -> Callable[..., Any]:
+def _wrap_with_type_checks(method: FunctionType, types: Mapping[str, str]) -> Callable[..., Any]:
     names = method.__code__.co_varnames[: method.__code__.co_argcount]
-    nullable = [name for name in checks if method.__annotations__[name].endswith(" | None")]
-    converted = _arguments_to_convert(method)
+    checks = _type_checks(types)
+    nullable = [name for name in checks if types[name].endswith(" | None")]
+    converted = _arguments_to_convert(types)
 
     def call_with_plain_arguments(args: tuple[object, ...], kwargs: dict[str, object]) -> Any:
         __tracebackhide__ = True  # pytest shows the line of the test instead

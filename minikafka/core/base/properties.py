@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+lazy import javaproperties
+
 from minikafka.core.base.text_files import decode_text_file
 
 
@@ -22,9 +24,7 @@ def parse_properties(data: bytes, *, trim: bool = True) -> dict[str, str]:
     >>> parse_properties(b"num.partitions : 3\nlog.dirs=/a,\\\n  /b")
     {'num.partitions': '3', 'log.dirs': '/a,/b'}
     """
-    from javaproperties import loads  # only if the option is given
-
-    properties = loads(decode_text_file(data))
+    properties = javaproperties.loads(decode_text_file(data))
     return {name: value.strip() if trim else value for name, value in properties.items() if name}
 
 
@@ -36,8 +36,8 @@ def client_properties_file(settings: Mapping[str, str]) -> str:
 
 def security_lines(settings: Mapping[str, str]) -> str:
     """Return the settings of a Java client that concern security, as lines of a properties file."""
-    from javaproperties import dumps
-
-    lines = dumps({name: text for name, text in settings.items() if name != "bootstrap.servers"}, timestamp=False)
+    lines = javaproperties.dumps(
+        {name: text for name, text in settings.items() if name != "bootstrap.servers"}, timestamp=False
+    )
     # A value needs no escape before punctuation, and people copy values into code and into the files of other clients.
     return re.sub(r"(\\\\)|\\(?=[=:#!])", r"\1", lines)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from minikafka.core.config.keys import ConfigError
 from minikafka.core.config.values import BrokerConfig
+lazy from minikafka.core.config.listeners import client_listeners
 
 _POOLS = (
     "num.io.threads",
@@ -31,9 +32,6 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
         ConfigError: the broker cannot change this way.
     """
     if new.listeners != old.listeners:
-        # Imported for this rare change only.
-        from minikafka.core.config.listeners import client_listeners
-
         client_listeners(new.explicit)
     try:
         _check_thread_pool_resize(old, new)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from contextlib import suppress
+lazy import ipaddress
 
 from msgspec import Struct
 
@@ -214,12 +215,10 @@ def _parse_listeners(broker_configs: Mapping[str, str]) -> list[_Endpoint]:
 
 def _check_listeners_can_share_port(port: int, hosts: list[str], listeners_config: str) -> None:
     """Refuse a port of several listeners, unless one has an IPv4 and one an IPv6 address."""
-    from ipaddress import ip_address
-
     families = []
     for host in hosts:
         with suppress(ValueError):
-            families.append(ip_address(host).version)
+            families.append(ipaddress.ip_address(host).version)
     if len(hosts) - len(families) > 1:
         raise ConfigError(f"Each listener must have a different port, listeners: {listeners_config}")
     if len(hosts) != 2 or len(families) != 2:

@@ -31,6 +31,7 @@ from minikafka.core.config.keys import (
 )
 from minikafka.core.config.own import OWN_KEYS
 from minikafka.core.config.topics import FORMER_TOPIC_KEYS, TOPIC_KEYS, TOPIC_SYNONYMS, Synonym, topic_config_keys
+lazy from minikafka.core.config.authorizer import authorizer_config
 
 _JITTER = "log.roll.jitter.ms"
 _CLEANERS = "log.cleaner.threads"
@@ -367,8 +368,6 @@ class BrokerConfig(Struct, frozen=True):
             if self.get_parsed(name) == 0:
                 raise ConfigError(f"{name} must be -1 (unlimited) or at least 1")
         if "authorizer.class.name" in self.explicit:
-            from minikafka.core.config.authorizer import authorizer_config
-
             authorizer_config(self.explicit)
         if not TOGETHER.isdisjoint(self.explicit):
             _check_consistency(self.get_parsed)

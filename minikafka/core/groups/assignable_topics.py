@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
 from msgspec import Struct
+lazy import xxhash
 
 from minikafka.core.base.ids import Offset, TopicId
 
@@ -103,9 +104,7 @@ def _encode_hash_text(text: str) -> bytes:
 
 
 def _signed_hash(data: bytes) -> int:
-    from xxhash import xxh3_64_intdigest  # brokers start without it
-
-    value = xxh3_64_intdigest(data)
+    value = xxhash.xxh3_64_intdigest(data)
     return value - (1 << 64) if value >= 1 << 63 else value
 
 

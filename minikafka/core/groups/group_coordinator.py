@@ -15,7 +15,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from copy import copy
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -64,10 +63,8 @@ from minikafka.core.groups.state.group_timers import TimerKey
 from minikafka.core.groups.state.modern_group import replay_record
 from minikafka.core.groups.state.share_group import ShareGroup
 from minikafka.core.groups.state.streams_group import StreamsGroup
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.streams.streams_commands import MemberCommand, StreamsHeartbeat, StreamsHeartbeatAnswer
-
+lazy from minikafka.core.groups.streams.streams_commands import MemberCommand, StreamsHeartbeat, StreamsHeartbeatAnswer
+lazy from minikafka.core.groups.streams.streams_heartbeat import streams_heartbeat
 
 _CLEANUP = ("cleanup",)
 # The first parts of the names of timers.
@@ -350,9 +347,6 @@ class GroupCoordinator:
 
     def streams_heartbeat(self, command: StreamsHeartbeat, now: Moment) -> Decision[StreamsHeartbeatAnswer]:
         """Handle StreamsGroupHeartbeat; see `streams_heartbeat`."""
-        # Most clusters have no streams groups.
-        from minikafka.core.groups.streams.streams_heartbeat import streams_heartbeat
-
         return self._notify_command_observer(command, now, streams_heartbeat(self._table, command, now))
 
     # --- offsets ---------------------------------------------------------------------------

@@ -18,6 +18,7 @@ from minikafka.core.log.recovery import read_log_start, recover_epochs
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
+lazy from minikafka.core.log.stored_segments import StoredSegments
 
 
 class OpenedLog(NamedTuple):
@@ -34,8 +35,6 @@ def open_segments(storage: Storage, name: str, memory: LogMemory | None, *, repa
     """Load the segments of a log; without `memory`, all records stay in memory."""
     if memory is None:
         return Segments(storage, name, repair=repair)
-    from minikafka.core.log.stored_segments import StoredSegments  # a cluster in memory never needs it
-
     return StoredSegments(storage, name, memory, repair=repair)
 
 

@@ -14,6 +14,7 @@ from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.log.segment import Segment, Slice
 from minikafka.core.log.segments import Segments
 from minikafka.core.records.batch import Batch
+lazy from minikafka.core.log.log_invariants import check_log_invariants, check_producers_match_batches
 
 
 class ReadableLog:
@@ -161,11 +162,6 @@ class ReadableLog:
 
     def check_invariants(self) -> None:
         """Raise BrokerBug if an invariant does not hold."""
-        from minikafka.core.log.log_invariants import (  # for tests only
-            check_log_invariants,
-            check_producers_match_batches,
-        )
-
         offsets = self.log_start_offset, self.high_watermark, self.log_end_offset
         check_log_invariants(self.segments, self.epochs, *offsets, self.compaction_gaps_below)
         batches = self.batches()

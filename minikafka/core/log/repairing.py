@@ -32,6 +32,8 @@ from minikafka.core.log.reading import ReadableLog
 from minikafka.core.log.segment import Segment, segment_name
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
+lazy from minikafka.core.log.damage.damage_scan import SegmentFileBounds
+lazy from minikafka.core.log.damage.mending import Splice, replace_damage_with_placeholders, replace_file_parts
 
 logger = BrokerLogger(__name__)
 
@@ -104,9 +106,6 @@ class RepairableLog(ReadableLog):
         self._segments.allow_compaction_gaps(max(self.compaction_gaps_below, offset), self.epochs)
 
     def _repair_segment_file(self, segment: Segment, end: Offset) -> None:
-        from minikafka.core.log.damage.damage_scan import SegmentFileBounds
-        from minikafka.core.log.damage.mending import replace_damage_with_placeholders
-
         base = segment.base_offset
         expected = SegmentFileBounds(
             self.compaction_gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
@@ -122,8 +121,6 @@ class RepairableLog(ReadableLog):
         self._reload_holes()
 
     def _write_batches_into_hole(self, hole: Hole, batches: Iterable[Batch], first: Offset) -> None:
-        from minikafka.core.log.damage.mending import Splice, replace_file_parts
-
         segment = self._segments.items[self._segments.segment_index_of(hole.start)]
         for offset in (hole.start, hole.end):
             segment.check_undamaged_for_truncation(offset)

@@ -11,15 +11,12 @@ from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from copy import copy
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
 from minikafka.core.base.ids import NO_TIMESTAMP, Offset
 from minikafka.core.records.batch import Batch
-
-if TYPE_CHECKING:
-    from minikafka.core.log.segment_index import IndexEntry
+lazy from minikafka.core.log.segment_index import IndexEntry
 
 _SUFFIX = ".log"
 REPLACEMENT_SUFFIX = ".cleaned"

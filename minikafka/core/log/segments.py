@@ -10,7 +10,6 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from copy import copy
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
 from minikafka.core.log.damage.holes import read_holes
@@ -27,10 +26,8 @@ from minikafka.core.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
 from minikafka.core.log.set_aside import set_aside_file_tails
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
-
-if TYPE_CHECKING:
-    from minikafka.core.log.recovery_point import RecoveryPoint
-    from minikafka.core.log.stored_watermarks import StoredWatermark
+lazy from minikafka.core.log.recovery_point import RecoveryPoint
+lazy from minikafka.core.log.stored_watermarks import StoredWatermark
 
 _NEVER = 2**63
 

@@ -36,6 +36,7 @@ from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
 from minikafka.core.log.stored_watermarks import read_watermarks
+lazy from minikafka.core.log.checking.mended_start import StartupRepair
 
 logger = BrokerLogger(__name__)
 
@@ -86,8 +87,6 @@ class StoredLogs:
         self, storage: Storage, name: str, memory: LogMemory | None, extent_at_shutdown: LogExtent | None
     ) -> bool:
         """Load one log; return False if it may have lost offsets."""
-        from minikafka.core.log.checking.mended_start import StartupRepair  # a new broker has no logs
-
         topic_id = None if extent_at_shutdown is None else extent_at_shutdown.topic_id
         is_labelled = topic_id is not None and is_labelled_with_topic_id(storage, name, topic_id)
         if not is_labelled and belongs_to_other_partition(storage, name, topic_id):

@@ -29,6 +29,8 @@ from minikafka.core.metadata.image_parts import (
 from minikafka.core.metadata.leadership import all_partitions, change_partition_in_image, clear_elr
 from minikafka.core.metadata.metadata_records import ConfigChanged, MetadataRecord, PartitionChanged
 from minikafka.core.metadata.names import check_topic_name
+lazy from minikafka.core.config.client_metrics import ClientMetricsError, check_client_metrics_config
+lazy from minikafka.core.metadata.broker_configs import apply_list_operation, check_broker_config_change
 
 _MIN_ISR = "min.insync.replicas"
 _UNCLEAN = "unclean.leader.election.enable"
@@ -202,8 +204,6 @@ def _check_config_values(image: MetadataImage, resource: ConfigResource, new_con
 
 def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
     """Raise KafkaError or ConfigError unless these configs are valid for a subscription."""
-    from minikafka.core.config.client_metrics import ClientMetricsError, check_client_metrics_config
-
     try:
         check_client_metrics_config(name, new_configs)
     except ClientMetricsError as error:
@@ -233,8 +233,6 @@ def _value_after_operation(
     if current is None:
         config = image.static_config
         current = config.topic_config_default(op.name) if topic else config.get_text(op.name)
-    from minikafka.core.metadata.broker_configs import apply_list_operation
-
     return apply_list_operation(current or "", op)
 
 
@@ -253,8 +251,6 @@ def _check_type_and_operations(
 ) -> None:
     """Raise KafkaError if the request is invalid whatever the state of the resource."""
     if resource.resource_type == BROKER_RESOURCE:
-        from minikafka.core.metadata.broker_configs import check_broker_config_change
-
         check_broker_config_change(image, resource, receiving_broker, replaces_all=replaces_all)
     elif resource.resource_type == BROKER_LOGGER_RESOURCE and receiving_broker is not None and not replaces_all:
         return  # The levels of its loggers are not metadata: `broker/loggers.py` changes them.

@@ -22,7 +22,6 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
@@ -75,9 +74,8 @@ from minikafka.core.metadata.metadata_records import (
     ProducerIdsAllocated,
     listener_records,
 )
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.reassignment import AlterReassignments, MovedPartition
+lazy from minikafka.core.metadata import deletion, reassignment, topic_creation
+lazy from minikafka.core.metadata.reassignment import AlterReassignments, MovedPartition
 
 PRODUCER_ID_BLOCK_COUNT = 1000
 CHECKS_PER_SESSION = 8
@@ -478,24 +476,18 @@ class Controller:
         self, command: CreateTopics, charge_quota: Charge = skip_quota_charge
     ) -> Decision[tuple[NewTopicResult, ...]]:
         """See `topic_creation.create_topics`."""
-        from minikafka.core.metadata import topic_creation  # brokers start without it
-
         return topic_creation.create_topics(self._image, command, self._placement, self._new_topic_id, charge_quota)
 
     def delete_topics(
         self, command: DeleteTopics, charge_quota: Charge = skip_quota_charge
     ) -> Decision[tuple[DeletedTopic, ...]]:
         """See `deletion.delete_topics`."""
-        from minikafka.core.metadata import deletion
-
         return deletion.delete_topics(self._image, command, charge_quota)
 
     def create_partitions(
         self, command: CreatePartitions, charge_quota: Charge = skip_quota_charge
     ) -> Decision[tuple[NewPartitionsResult, ...]]:
         """See `topic_creation.create_partitions`."""
-        from minikafka.core.metadata import topic_creation
-
         return topic_creation.create_partitions(self._image, command, self._placement, charge_quota)
 
     def alter_configs(self, command: AlterConfigs) -> Decision[tuple[ResourceResult, ...]]:
@@ -510,8 +502,6 @@ class Controller:
 
     def alter_reassignments(self, command: AlterReassignments) -> Decision[tuple[MovedPartition, ...]]:
         """See `reassignment.alter_reassignments`."""
-        from minikafka.core.metadata import reassignment  # rarely used
-
         return reassignment.alter_reassignments(self._image, command)
 
     def elect_leaders(self, command: ElectLeaders) -> Decision[tuple[ElectionResult, ...]]:

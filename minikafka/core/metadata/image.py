@@ -8,7 +8,6 @@ MetadataDelta; KIP-500, KIP-631.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -31,6 +30,7 @@ from minikafka.core.metadata.image_parts import (
 )
 from minikafka.core.metadata.metadata_records import MetadataRecord
 from minikafka.core.wire.releases import get_release
+lazy from minikafka.core.metadata.controller_commands import ConfigEntry
 
 __all__ = [
     "BROKER_RESOURCE",
@@ -43,9 +43,6 @@ __all__ = [
     "ResourceKey",
     "TopicImage",
 ]
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.controller_commands import ConfigEntry
 
 
 class _Cache(Struct, eq=False):

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import asdict, astuple, replace
@@ -52,10 +52,7 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
     TopicRemoved,
 )
-
-if TYPE_CHECKING:
-    from minikafka.core.security.acl import Acl
-
+lazy from minikafka.core.security.acl import Acl, AclIndex
 
 # The fields of a partition, which both of its records have under the same names.
 _partition_fields = attrgetter(*PartitionImage.__struct_fields__)
@@ -112,8 +109,6 @@ class ImageBuilder:
             for topic in self._touched.values():
                 topics[topic.name] = TopicImage(topic.name, topic.topic_id, tuple(topic.partitions))
         if self._acls_changed:
-            from minikafka.core.security.acl import AclIndex
-
             self.acls = (self.acls or AclIndex()).with_changes(self._acls_changed) or None
         return MetadataDelta(
             topics_created=tuple(self._created),
@@ -283,8 +278,6 @@ class ImageBuilder:
         self.delegation_tokens = tokens
 
     def _on_acl_changed(self, record: AclCreated | AclRemoved) -> None:
-        from minikafka.core.security.acl import Acl
-
         acl = Acl(*astuple(record))
         present = type(record) is AclCreated
         before = self.acls is not None and acl in self.acls

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import astuple
@@ -15,10 +15,9 @@ from msgspec.structs import astuple
 from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
 from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId, LeaderEpoch, ProducerId, TopicId, TopicPartition
 from minikafka.core.base.principal import ScramCredential
+lazy from minikafka.core.security.acl import AclIndex
 
-if TYPE_CHECKING:
-    # Loaded with the first ACL.
-    from minikafka.core.security.acl import AclIndex
+# Loaded with the first ACL.
 
 # Kafka's numbers of config resource types.
 TOPIC_RESOURCE = 2

@@ -66,7 +66,7 @@ def _load_crc32c() -> Callable[[memoryview | bytes], int]:
     search_path = None if package is None else package.submodule_search_locations
     spec = PathFinder.find_spec("crc32c._crc32c", search_path)
     if spec is None or spec.loader is None:  # another version of the library
-        from crc32c import crc32c as whole
+        from crc32c import crc32c as whole  # noqa: PLC0415 - the name is taken
 
         return whole
     extension = module_from_spec(spec)

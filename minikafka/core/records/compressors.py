@@ -11,6 +11,8 @@ import struct
 from enum import IntEnum
 from typing import Protocol, TypeAlias, cast
 
+lazy import cramjam
+
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
 _Bytes: TypeAlias = bytes | bytearray | memoryview
@@ -126,16 +128,11 @@ def _decompress(codec: Codec, data: _Bytes, bytes_max: int) -> memoryview:
 
 
 def _codec_module(codec: Codec) -> _CodecModule:
-    # Importing cramjam takes several milliseconds, and most clusters never read the records.
-    import cramjam
-
     module: _CodecModule = getattr(cramjam, codec.name.lower())
     return module
 
 
 def _decompression_error_class() -> type[Exception]:
-    import cramjam
-
     return cramjam.DecompressionError
 
 

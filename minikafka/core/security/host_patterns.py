@@ -8,12 +8,9 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import TYPE_CHECKING
+lazy import ipaddress
 
 from minikafka.core.security.acl import WILDCARD
-
-if TYPE_CHECKING:
-    from ipaddress import IPv6Address
 
 _CACHED_COUNT = 1024
 _RANGE_4 = re.compile(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})/(\d{1,2})", re.ASCII)
@@ -116,10 +113,8 @@ def _require_in_bounds(value: int, maximum: int) -> int:
     return value
 
 
-def _parse_ipv6(text: str) -> IPv6Address | None:
-    from ipaddress import AddressValueError, IPv6Address  # most clients use IPv4
-
+def _parse_ipv6(text: str) -> ipaddress.IPv6Address | None:
     try:
-        return IPv6Address(text)
-    except AddressValueError:
+        return ipaddress.IPv6Address(text)
+    except ipaddress.AddressValueError:
         return None

@@ -5,16 +5,14 @@ Errors are raised as KafkaError. Handlers translate them for older versions (KIP
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from msgspec import Struct
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_ID
-
-if TYPE_CHECKING:
-    from minikafka.core.config.values import BrokerConfig
+lazy from minikafka.core.config.values import BrokerConfig
 
 
 class ProducerIdentity(NamedTuple):

@@ -26,6 +26,9 @@ from minikafka.core.wire.primitives import (
 )
 from minikafka.core.wire.schemas import EntityClass, field_names, request_class, response_class
 from minikafka.core.wire.versions import SERVED, ApiKey, request_is_flexible, response_header_is_flexible
+lazy from minikafka.core.wire import fetch_codec, fetch_response_codec, produce_codec
+lazy from minikafka.core.wire.struct_reader import struct_reader
+lazy from minikafka.core.wire.struct_writer import struct_writer
 
 # Raised for malformed bytes, besides FrameError itself: the frame is too short, or a date is out
 # of range.
@@ -62,8 +65,6 @@ class _HandWritten(NamedTuple):
 def _hand_written_codec(api_key: int) -> _HandWritten | None:
     """Return the hand-written functions of an API, or None. Each module loads with its first use."""
     if api_key == ApiKey.PRODUCE:
-        from minikafka.core.wire import produce_codec
-
         return _HandWritten(
             produce_codec.decode_produce_request,
             produce_codec.encode_produce_request,
@@ -71,8 +72,6 @@ def _hand_written_codec(api_key: int) -> _HandWritten | None:
             produce_codec.encode_produce_response,
         )
     if api_key == ApiKey.FETCH:
-        from minikafka.core.wire import fetch_codec, fetch_response_codec
-
         return _HandWritten(
             fetch_codec.decode_fetch_request,
             fetch_codec.encode_fetch_request,
@@ -85,15 +84,11 @@ def _hand_written_codec(api_key: int) -> _HandWritten | None:
 # Brokers of one process exchange objects, so the first client loads the codecs.
 @cache
 def _cached_reader(schema: EntityClass) -> Callable[[memoryview, int], tuple[Any, int]]:
-    from minikafka.core.wire.struct_reader import struct_reader
-
     return struct_reader(schema)
 
 
 @cache
 def _cached_writer(schema: EntityClass) -> Callable[[bytearray, Any], None]:
-    from minikafka.core.wire.struct_writer import struct_writer
-
     return struct_writer(schema)
 
 

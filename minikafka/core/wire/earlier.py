@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any, get_args
 
+lazy from kio import index
+
 from minikafka.core.wire.message_classes import MessageVersion
 
 # The oldest version in kio.
@@ -77,9 +79,7 @@ def older_version_message_class(api_key: int, version: int, is_request: bool) ->
     oldest = _OLDEST.get(api_key, 0)
     if not 0 <= version < oldest:
         return None
-    from kio.index import load_request_schema, load_response_schema
-
-    load = load_request_schema if is_request else load_response_schema
+    load = index.load_request_schema if is_request else index.load_response_schema
     message = MessageVersion(api_key, version, is_request, flexible=False)
     return _derive_older_struct(message, load(api_key, oldest), "")
 

@@ -11,6 +11,12 @@ from dataclasses import MISSING, Field, field, make_dataclass
 from types import GenericAlias
 from typing import Any, NamedTuple, TypeAlias
 
+lazy from kio.schema.request_header import v1 as request_v1
+lazy from kio.schema.request_header import v2 as request_v2
+lazy from kio.schema.response_header import v0 as response_v0
+lazy from kio.schema.response_header import v1 as response_v1
+lazy from kio.static import constants
+
 # kio's classes have no common base.
 EntityClass: TypeAlias = Any
 FieldType: TypeAlias = Any
@@ -35,22 +41,16 @@ class MessageVersion(NamedTuple):
         return self._build_class(name, fields, is_body=False)
 
     def _build_class(self, name: str, fields: dict[str, FieldType], is_body: bool) -> EntityClass:
-        from kio.schema.request_header.v1.header import RequestHeader as FirstRequestHeader
-        from kio.schema.request_header.v2.header import RequestHeader
-        from kio.schema.response_header.v0.header import ResponseHeader as FirstResponseHeader
-        from kio.schema.response_header.v1.header import ResponseHeader
-        from kio.static.constants import EntityType
-
-        header: Any = RequestHeader if self.flexible else FirstRequestHeader
+        header: Any = request_v2.RequestHeader if self.flexible else request_v1.RequestHeader
         if not self.is_request:
             first = self.api_key == 18 or not self.flexible
-            header = FirstResponseHeader if first else ResponseHeader
-        body = EntityType.request if self.is_request else EntityType.response
+            header = response_v0.ResponseHeader if first else response_v1.ResponseHeader
+        body = constants.EntityType.request if self.is_request else constants.EntityType.response
         return make_dataclass(
             name,
             [(key, *_annotation_and_dataclass_field(type_)) for key, type_ in fields.items()],
             namespace={
-                "__type__": body if is_body else EntityType.nested,
+                "__type__": body if is_body else constants.EntityType.nested,
                 "__version__": self.version,
                 "__flexible__": self.flexible,
                 "__api_key__": self.api_key,

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any
 from uuid import UUID
+lazy import dataclasses
 
 from msgspec import Struct, structs
 
@@ -29,9 +30,7 @@ def replace_fields[M](message: M, **fields: object) -> M:
     """Return a copy of a message in which some fields have other values."""
     if isinstance(message, Struct):
         return structs.replace(message, **fields)
-    from dataclasses import replace
-
-    return replace(message, **fields)  # type: ignore[type-var]
+    return dataclasses.replace(message, **fields)  # type: ignore[type-var]
 
 
 def has_error(entity: Any, code: ErrorCode) -> bool:

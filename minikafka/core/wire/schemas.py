@@ -1,7 +1,7 @@
 """Loads the schema of each message and version on first use, and describes its fields.
 
 kio has the schemas of Kafka 4, and `earlier` has the older ones. All are imported
-inside functions, because loading a schema takes some milliseconds and a process that only produces and
+on first use, because loading a schema takes some milliseconds and a process that only produces and
 fetches needs none; `codec.preload_message_schemas` loads them in advance. Counterpart: the JSON files in
 clients/src/main/resources/common/message.
 """
@@ -13,13 +13,17 @@ from datetime import timedelta
 from functools import lru_cache
 from types import NoneType, UnionType
 from typing import Any, TypeAlias, get_args, get_origin
+lazy import dataclasses
 
 from msgspec import NODEFAULT, Struct
 from msgspec.structs import replace
+lazy from kio import index
+lazy from kio.schema import errors as kio_errors
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.primitives import UnsupportedVersion
 from minikafka.unpatched.modules import keep_modules, refuse_import_in_this_thread
+lazy from minikafka.core.wire.earlier import older_version_message_class
 
 # kio generates one class per message, nested struct and version. They have no common base.
 EntityClass: TypeAlias = Any
@@ -73,7 +77,7 @@ def _load_kio() -> None:
         datetime.datetime = real[-1]  # type: ignore[misc]
     try:
         with refuse_import_in_this_thread("hypothesis"):
-            import kio.index  # noqa: F401 - for its effect
+            import kio.index  # noqa: F401, PLC0415 - for its effect, at this moment
     finally:
         if is_replaced:
             datetime.datetime = present  # type: ignore[misc]
@@ -83,9 +87,7 @@ def _load_kio() -> None:
 def error_codes_by_number() -> dict[int, Any]:
     """Return the error codes in entities, by number: kio's, and new ones for later codes."""
     _load_kio()
-    from kio.schema.errors import ErrorCode as KioErrorCode
-
-    return {int(code): code for code in (*ErrorCode, *KioErrorCode)}
+    return {int(code): code for code in (*ErrorCode, *kio_errors.ErrorCode)}
 
 
 @lru_cache(maxsize=512)
@@ -111,24 +113,18 @@ def response_class(api_key: int, version: int) -> EntityClass:
 def _message_class(api_key: int, version: int, *, is_request: bool) -> EntityClass:
     """Return our own class of a message that kio lacks, otherwise kio's."""
     _load_kio()
-    from kio.index import KioIndexError, load_request_schema, load_response_schema
-
-    from minikafka.core.wire.earlier import older_version_message_class
-
     kind = "request" if is_request else "response"
-    load = load_request_schema if is_request else load_response_schema
+    load = index.load_request_schema if is_request else index.load_response_schema
     try:
         return older_version_message_class(api_key, version, is_request) or load(api_key, version)
-    except KioIndexError as error:
+    except index.KioIndexError as error:
         raise UnsupportedVersion(f"no {kind} schema for {api_key} version {version}") from error
 
 
 @lru_cache(maxsize=2048)
 def schema_fields(struct: EntityClass) -> tuple[SchemaField, ...]:
     """Return the fields of a struct in wire order."""
-    from dataclasses import fields
-
-    return tuple(_describe_field(item) for item in fields(struct))
+    return tuple(_describe_field(item) for item in dataclasses.fields(struct))
 
 
 @lru_cache(maxsize=2048)
@@ -138,9 +134,7 @@ def field_names(struct: EntityClass) -> frozenset[str]:
 
 
 def _describe_field(item: Any) -> SchemaField:
-    from dataclasses import MISSING
-
-    default = NO_DEFAULT if item.default is MISSING else item.default
+    default = NO_DEFAULT if item.default is dataclasses.MISSING else item.default
     kind = item.type
     nullable = False
     if get_origin(kind) is UnionType:

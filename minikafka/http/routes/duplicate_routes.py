@@ -9,24 +9,23 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
+from typing import Annotated, Any, Literal, NamedTuple
 
 from msgspec import Meta
 
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.duplicate import Duplicate, DuplicateReason
+from minikafka.cluster.duplicates.duplicate_records import index_writes
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.views.fetched_records import consumer_records
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.records.batch import Batch
 from minikafka.http.duplicate_causes import EXAMPLES_MAX, Comparison, describe_duplicate
 from minikafka.http.fields import Blob
 from minikafka.http.route import ApiRequest
 from minikafka.http.structs import FETCH_BYTES_MAX, Count, Fields, HeaderBody, Id, Int64, Name, openapi_description
-
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.views.partition_state import Record
-    from minikafka.core.records.batch import Batch
 
 _DUPLICATES_MAX = 10_000
 _RECORDS_AT_ONCE = 1_000
@@ -99,8 +98,6 @@ class _Readable(NamedTuple):
 
 async def get_duplicates(call: ApiRequest) -> dict[str, Any]:
     """Return the duplicates of a topic by cause, and one page of them."""
-    from minikafka.cluster.duplicates.duplicate_records import index_writes
-
     brokers, topic, skip = brokers_of(call.cluster), call.given["topic"], call.given["skip"]
     logs = _read_batches(brokers, topic)
     writes = index_writes(brokers, topic)

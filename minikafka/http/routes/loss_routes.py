@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 from msgspec import Meta
 
+from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.losses.lost_records import describe_unknown
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.event_reasons import LossReason
 from minikafka.http.route import ApiRequest
 from minikafka.http.routes.partition_records import describe_record
@@ -24,11 +26,8 @@ from minikafka.http.structs import (
     RecordBody,
     openapi_description,
 )
-
-if TYPE_CHECKING:
-    from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.losses.lost_batches import Loss
-    from minikafka.cluster.views.partition_state import Record
+lazy from minikafka.cluster.losses.lost_batches import Loss
+lazy from minikafka.cluster.losses.replay_plan import ReplayPlan, fill_plan
 
 _RECORDS_AT_ONCE = 1_000
 """The number of records in one step of a response, which takes a few milliseconds."""
@@ -115,8 +114,6 @@ async def get_losses(call: ApiRequest) -> dict[str, Any]:
 
 
 async def _describe_replay(brokers: Brokers, losses: Sequence[Loss]) -> dict[str, Any]:
-    from minikafka.cluster.losses.replay_plan import ReplayPlan, fill_plan  # most clusters never lose a record
-
     plan = ReplayPlan()
     image = brokers.view.commits.newest_image()
     assert image is not None

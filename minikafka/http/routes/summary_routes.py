@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.words import label_causes
 from minikafka.http.route import ApiRequest
 from minikafka.http.structs import Fields, Name, openapi_description
-
-if TYPE_CHECKING:
-    from minikafka.cluster.reports.findings import Findings
+lazy from minikafka.cluster.reports.findings import Findings
 
 
 class SummaryQuery(Fields):
@@ -40,6 +38,4 @@ def describe_likely_causes(call: ApiRequest) -> list[str]:
 
 
 def _collect_findings(call: ApiRequest) -> Findings:
-    from minikafka.cluster.reports.findings import Findings  # its modules would slow down the start of a cluster
-
     return Findings(brokers_of(call.cluster), call.cluster.overview())

@@ -13,6 +13,8 @@ from minikafka.cluster.runtime.long_work import run_in_turns
 from minikafka.core.base.ids import TopicPartition
 from minikafka.http.route import ApiRequest
 from minikafka.http.structs import Count, Fields, Name, openapi_description
+lazy from minikafka.cluster.tracing.search import Progress
+lazy from minikafka.cluster.tracing.trace_text import trace_offset, trace_text
 
 
 class TraceQuery(Fields):
@@ -51,9 +53,6 @@ class HistoryBody(Fields):
 
 async def get_trace(call: ApiRequest) -> dict[str, Any]:
     """Return the history of each record that contains a text."""
-    from minikafka.cluster.tracing.search import Progress
-    from minikafka.cluster.tracing.trace_text import trace_text
-
     query = text, topic = _parse_query(call)
     progress = call.server.traces[query] = Progress()
     try:
@@ -78,7 +77,5 @@ def _parse_query(call: ApiRequest) -> tuple[bytes, str | None]:
 
 async def get_record_history(call: ApiRequest) -> dict[str, Any]:
     """Return the history of the record at an offset."""
-    from minikafka.cluster.tracing.trace_text import trace_offset
-
     partition = TopicPartition(call.given["topic"], call.given["partition"])
     return {"text": await run_in_turns(trace_offset(brokers_of(call.cluster), partition, call.given["offset"]))}

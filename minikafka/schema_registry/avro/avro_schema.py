@@ -14,11 +14,12 @@ from __future__ import annotations
 
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from minikafka.schema_registry.avro.avro_types import PRIMITIVES, AvroField, AvroType, AvroTypes, parse_avro
+from minikafka.schema_registry.parsed_schema import ParsedSchema
 from minikafka.schema_registry.schema_limits import (
     PATH_LENGTH_MAX,
     IncompatibilitySearch,
@@ -28,10 +29,6 @@ from minikafka.schema_registry.schema_limits import (
     count_toward_work_limit,
     parse_json,
 )
-
-if TYPE_CHECKING:
-    from minikafka.schema_registry.parsed_schema import ParsedSchema
-
 
 # The types that a reader of each type accepts, besides its own.
 _PROMOTED: Mapping[str, tuple[str, ...]] = {

@@ -13,13 +13,14 @@ from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from fractions import Fraction
 from hashlib import sha256
 from itertools import chain
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from minikafka.core.base.regex.java_pattern import JavaPattern
 from minikafka.schema_registry.json.json_types import ANYTHING, COMBINATIONS, JsonDocuments, JsonType
 from minikafka.schema_registry.json.schema_pattern import parse_schema_pattern, pattern_errors_as_invalid_schema
+from minikafka.schema_registry.parsed_schema import ParsedSchema
 from minikafka.schema_registry.schema_limits import (
     PATH_LENGTH_MAX,
     IncompatibilitySearch,
@@ -28,9 +29,6 @@ from minikafka.schema_registry.schema_limits import (
     collect_nested_incompatibilities,
     count_toward_work_limit,
 )
-
-if TYPE_CHECKING:
-    from minikafka.schema_registry.parsed_schema import ParsedSchema
 
 
 def parse_json_schema(text: str, references: Mapping[str, str], *, is_new: bool = True) -> JsonSchema:

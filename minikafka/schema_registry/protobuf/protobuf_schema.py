@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from proto_schema_parser import ast
 
-from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.parsed_schema import InvalidSchema, ParsedSchema
 from minikafka.schema_registry.protobuf.protobuf_descriptors import (
     encode_base64_descriptor,
     parse_serialized_descriptor,
@@ -35,9 +35,6 @@ from minikafka.schema_registry.schema_limits import (
     collect_nested_incompatibilities,
     count_toward_work_limit,
 )
-
-if TYPE_CHECKING:
-    from minikafka.schema_registry.parsed_schema import ParsedSchema
 
 _KEY_TYPES = SCALARS.keys() - {"float", "double", "bytes"}
 _FIELD_NUMBER_MAX = 2**29 - 1

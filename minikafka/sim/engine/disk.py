@@ -9,15 +9,12 @@ from __future__ import annotations
 
 import errno
 import os
+from collections.abc import Callable, Sequence
 from random import Random
-from typing import TYPE_CHECKING, Protocol, TypeAlias
+from typing import Protocol, TypeAlias
 
 from minikafka.faults import CutFile, FailNext, Fault, LoseFile, Mend, PutFile, ReplaceDisk, Rot, SlowFsync
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from minikafka.sim.engine.hosts import Host
+lazy from minikafka.sim.engine.hosts import Host
 
 Buffer: TypeAlias = bytes | bytearray | memoryview
 NS = 1_000_000_000

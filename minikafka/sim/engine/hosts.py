@@ -12,17 +12,15 @@ import contextvars
 from asyncio import events
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 from weakref import WeakValueDictionary
 
 from minikafka.faults import Busy, ClockSkew, Crash, CrashMode, Endpoint, Exit, Pause, Restart, Resume, Signal
 from minikafka.sim.engine.sim_errors import SimError
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.futures import SimTask
-    from minikafka.sim.engine.servers import SimServer
-    from minikafka.sim.engine.sim_network import SimNetwork
-    from minikafka.sim.engine.transports import SimTransport
+lazy from minikafka.sim.engine.futures import SimTask
+lazy from minikafka.sim.engine.servers import SimServer
+lazy from minikafka.sim.engine.sim_network import SimNetwork
+lazy from minikafka.sim.engine.transports import SimTransport
 
 
 class SimHandle(events.TimerHandle):

@@ -6,10 +6,9 @@ import sys
 from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from minikafka.sim.engine.plugs import Patches
+lazy from minikafka.sim.engine.plugs import Patches
 
 
 def adapt_module_once_loaded(name: str, adapt: Callable[[ModuleType], None], patches: Patches) -> None:

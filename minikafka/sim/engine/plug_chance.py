@@ -12,13 +12,11 @@ from _thread import RLock
 from collections.abc import Callable
 from functools import partial
 from types import FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.plugs import LoadedModules, Patches
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.loop import SimLoop
 
 _GLOBAL_FUNCTIONS = (
     "betavariate", "choice", "choices", "expovariate", "gammavariate", "gauss", "getrandbits",

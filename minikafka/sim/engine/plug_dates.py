@@ -13,14 +13,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib import import_module, reload
 from types import BuiltinFunctionType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.unpatched.clocks import wall_ns as machine_wall_ns
 from minikafka.unpatched.modules import new_instance_of_c_module, refuse_import_in_this_thread
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
-    from minikafka.sim.engine.plugs import Patches
+lazy from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.plugs import Patches
 
 _TIME = new_instance_of_c_module("time")
 

@@ -17,13 +17,11 @@ from _thread import RLock, get_ident
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import takewhile
 from types import FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM, Leak
 from minikafka.system import register_after_fork_in_child
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.loop import SimLoop
 
 Patcher = Callable[["SimLoop", "Patches"], None]
 """A function that patches one source of nondeterminism for one run."""

@@ -9,11 +9,10 @@ import socket
 from asyncio import events
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any, TypeAlias
 
-if TYPE_CHECKING:
-    from minikafka.sim.engine.hosts import Incarnation
-    from minikafka.sim.engine.transports import SimTransport
+lazy from minikafka.sim.engine.hosts import Incarnation
+lazy from minikafka.sim.engine.transports import SimTransport
 
 Address: TypeAlias = tuple[str, int]
 

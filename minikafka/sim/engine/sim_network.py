@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from itertools import product
 from math import inf
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import Any, TypeAlias
 
 from minikafka.faults import (
     Disconnect,
@@ -31,9 +31,7 @@ from minikafka.sim.engine.hosts import FOREVER_NS, HOST, NS, Host, Incarnation
 from minikafka.sim.engine.servers import Address, SimServer
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.transports import RTO_MAX_S, RTO_S, Pipe, SimTransport
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.loop import SimLoop
 
 Names: TypeAlias = "Endpoint | Host | Iterable[Endpoint | Host]"
 

@@ -18,17 +18,13 @@ from asyncio import sslproto, transports
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.faults import DropIdle
-from minikafka.sim.engine.hosts import NS, SimHandle
+from minikafka.sim.engine.hosts import NS, Incarnation, SimHandle
 from minikafka.sim.engine.pipe_reads import PipeReads
 from minikafka.sim.engine.servers import Address, FakeSocket
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.hosts import Incarnation
-    from minikafka.sim.engine.sim_network import SimNetwork
-
+lazy from minikafka.sim.engine.sim_network import SimNetwork
 
 DATA = "DATA"
 

@@ -17,7 +17,7 @@ import warnings
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.sim.engine.adapters import ADAPTERS
 from minikafka.sim.engine.adapters.aiokafka import mark_clients_closed
@@ -25,11 +25,8 @@ from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.plug_chance import patch_random_sources
 from minikafka.sim.engine.plug_time import patch_clocks
-from minikafka.sim.engine.plugs import Patcher, apply_library_patches
+from minikafka.sim.engine.plugs import Patcher, Patches, apply_library_patches
 from minikafka.sim.engine.trace import TraceEvent
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.plugs import Patches
 
 
 def patch_threads_sockets_and_processes(loop: SimLoop, patches: Patches) -> None:

@@ -6,18 +6,15 @@ A rule that asked the broker for one of these would share the broker's bug, and 
 from __future__ import annotations
 
 from collections.abc import Sized
-from typing import TYPE_CHECKING
 
+from minikafka.core.base.ids import BrokerId
 from minikafka.core.groups.state.classic_group import ClassicGroup
 from minikafka.core.groups.state.streams_group import StreamsGroup
 from minikafka.core.transactions.metadata import TransactionState
-
-if TYPE_CHECKING:
-    from minikafka.broker.partition import Partition
-    from minikafka.core.base.ids import BrokerId
-    from minikafka.core.groups.state.consumer_group import ConsumerGroup
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.replication.leader import PartitionLeader
+lazy from minikafka.broker.partition import Partition
+lazy from minikafka.core.groups.state.consumer_group import ConsumerGroup
+lazy from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.core.replication.leader import PartitionLeader
 
 PREPARED = (TransactionState.PREPARE_COMMIT, TransactionState.PREPARE_ABORT)
 """The states of a transaction that is decided, but whose markers may be missing."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, ConsumerHeartbeat, Heartbeat, JoinGroup, SyncGroup
@@ -21,9 +21,7 @@ from minikafka.core.groups.streams.streams_commands import MemberCommand, Stream
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.sim.model.consumer_group_model import ConsumerGroupModel
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 GroupAndPartition: TypeAlias = tuple[str, TopicPartition]
 """A group and a partition that it reads."""

@@ -8,15 +8,13 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 from minikafka.core.log.damage.own_files import is_partition_log_file
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, HEADER_BYTES, PREFIX_BYTES, Batch, crc32c
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 _SUFFIX = ".log"
 _MAGIC_POSITION = 16

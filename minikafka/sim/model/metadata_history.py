@@ -9,17 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset, TopicId
+from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import BrokerRegistered, MetadataRecord, PartitionChanged, decode_record
 from minikafka.core.quorum.batches import committed_batches
 from minikafka.sim.model.partition_model import ClusterModel
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
 
 
 @dataclass(frozen=True)

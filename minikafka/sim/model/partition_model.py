@@ -9,7 +9,7 @@ import uuid
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from minikafka.core.base.ids import (
     CLUSTER_METADATA_TOPIC_ID,
@@ -26,14 +26,12 @@ from minikafka.sim.model.group_model import GroupModel
 from minikafka.sim.model.log_chains import BatchHashChain, DiskFiles, Entry
 from minikafka.sim.model.share_model import ShareModel
 from minikafka.sim.model.transaction_model import TransactionModel
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.broker.partition import Partition
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.metadata.image_parts import PartitionImage
-    from minikafka.core.quorum.voters import VoterSet
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.broker.partition import Partition
+lazy from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.core.metadata.image_parts import PartitionImage
+lazy from minikafka.core.quorum.voters import VoterSet
 
 _OFFSETS_TOPIC = "__consumer_offsets"
 _SHARE_STATE = "__share_group_state-"

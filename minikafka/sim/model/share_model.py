@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.core.base.ids import LeaderEpoch, Offset
 from minikafka.core.records.record_parser import decode_records
@@ -23,11 +23,9 @@ from minikafka.core.shares.share_state_records import (
     decode_share_record,
 )
 from minikafka.core.shares.state_batches import RecordState, StateBatch
-
-if TYPE_CHECKING:
-    from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
-    from minikafka.broker.shares.share_sessions import ShareSession
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
+lazy from minikafka.broker.shares.share_sessions import ShareSession
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 # A record on the way to the dead-letter topic is not delivered again.
 _DONE = (RecordState.ACKNOWLEDGED, RecordState.ARCHIVING, RecordState.ARCHIVED)

@@ -7,16 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.core.transactions.transaction_records import TransactionRecord, decode_transaction
 from minikafka.sim.model.definitions import PREPARED
-
-if TYPE_CHECKING:
-    from minikafka.core.log.partition_log import PartitionLog
+lazy from minikafka.core.log.partition_log import PartitionLog
 
 
 @dataclass

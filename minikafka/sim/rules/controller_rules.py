@@ -7,19 +7,16 @@ controller's responses are in `controller_answer_rules`.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId
 from minikafka.core.log.directory import owning_topic_id
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import BrokerRegistered, PartitionChanged, PartitionCreated, TopicCreated
+from minikafka.sim.model.metadata_history import MetadataRecordEvent
 from minikafka.sim.model.partition_model import LAST_IN_SYNC_REPLICA, LAST_KNOWN_LEADER
 from minikafka.sim.rules.invariants import ReplicaEvent, register_check
 from minikafka.sim.rules.metadata_rules import keeps_last_replica
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.metadata.image_parts import PartitionImage
-    from minikafka.sim.model.metadata_history import MetadataRecordEvent
 
 
 @register_check("C1", "recorded")

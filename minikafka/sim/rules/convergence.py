@@ -9,7 +9,7 @@ elsewhere. docs/maintainers/invariants.md has the rules.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
@@ -20,10 +20,8 @@ from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.sim.model.definitions import is_alive
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.subjects import Problem
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.sim.simulation import Simulation
 
 UnmetRule: TypeAlias = tuple[str, str]
 """The id of an unmet rule, and the reason."""

@@ -4,19 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from itertools import takewhile
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
+from minikafka.broker.partition import Partition
+from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
+from minikafka.core.groups.streams.streams_commands import MemberCommand
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.directory import missing_records_marker_name
 from minikafka.core.log.log_memory import DamagedRecords
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.segment import Segment
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
+from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.records.batch import Batch
+from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.compacted_records import lacks_any_offset, newest_records_lost_in_compaction
 from minikafka.sim.model.consumer_group_model import consumer_and_streams_groups
@@ -43,21 +52,10 @@ from minikafka.sim.rules.invariants import (
     StartEvent,
     TransactionEvent,
 )
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-    from minikafka.broker.partition import Partition
-    from minikafka.core.base.decisions import Decision, Moment
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.core.groups.streams.streams_commands import MemberCommand
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.log.segment import Segment
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.metadata.image_parts import MetadataDelta
-    from minikafka.core.quorum.snapshots import SnapshotId
-    from minikafka.core.replication.leader import IsrRequest, PartitionLeader
-    from minikafka.core.transactions.transaction_commands import EndTransaction
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
+lazy from minikafka.core.groups.group_coordinator import GroupCoordinator
+lazy from minikafka.core.transactions.transaction_commands import EndTransaction
 
 
 class InvariantObserver:

@@ -10,37 +10,35 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias, get_args
+from typing import Any, Literal, NamedTuple, TypeAlias, get_args
 
 import msgspec
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.broker.partition import Partition
+from minikafka.core.base.clock import Clock
+from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
+from minikafka.core.groups.streams.streams_commands import MemberCommand
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.segment import Segment
+from minikafka.core.metadata.image import MetadataImage
+from minikafka.core.metadata.image_parts import MetadataDelta
+from minikafka.core.quorum.snapshots import SnapshotId
+from minikafka.core.records.batch import Batch
+from minikafka.core.replication.leader import IsrRequest, PartitionLeader
+from minikafka.core.transactions.metadata import TransactionMetadata
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.log_chains import BatchHashChain, Entry, LogView
 from minikafka.sim.model.metadata_history import MetadataHistory
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.subjects import Problem, Subject, violation_subject_of
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-    from minikafka.broker.partition import Partition
-    from minikafka.core.base.clock import Clock
-    from minikafka.core.base.decisions import Decision
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.core.groups.streams.streams_commands import MemberCommand
-    from minikafka.core.log.partition_log import PartitionLog
-    from minikafka.core.log.segment import Segment
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.metadata.image_parts import MetadataDelta
-    from minikafka.core.quorum.snapshots import SnapshotId
-    from minikafka.core.records.batch import Batch
-    from minikafka.core.replication.leader import IsrRequest, PartitionLeader
-    from minikafka.core.transactions.metadata import TransactionMetadata
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
+lazy from minikafka.core.groups.group_coordinator import GroupCoordinator
 
 Hook: TypeAlias = Literal[
     "started",

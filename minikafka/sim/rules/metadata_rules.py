@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
 from minikafka.sim.model.definitions import is_alive
+from minikafka.sim.model.metadata_history import MetadataRecordEvent
 from minikafka.sim.rules.invariants import ApplyEvent, register_check
-
-if TYPE_CHECKING:
-    from minikafka.sim.model.metadata_history import MetadataRecordEvent
 
 
 @register_check("C2", "recorded")

@@ -9,7 +9,7 @@ latest request.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from minikafka.broker.shares.share_sessions import SessionKey, ShareSession
 from minikafka.core.base.errors import ErrorCode
@@ -22,10 +22,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.share_model import CommittedSharePartition, Lease
 from minikafka.sim.rules.invariants import ResponseEvent, register_check
 from minikafka.sim.rules.subjects import Problem
-
-if TYPE_CHECKING:
-    from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
-
+lazy from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
 
 ENDING_TYPES = (1, 3)
 """Types of acknowledgement after which a record is not delivered again: accept, reject."""

@@ -14,6 +14,7 @@ from pathlib import Path
 from minikafka.sim.engine.trace import first_difference
 from minikafka.sim.runner.job import Job, Report, read_trace
 from minikafka.sim.runner.seed_runner import run_seeds
+lazy from minikafka.sim.runner.timeline import format_timeline
 
 
 @dataclass(frozen=True)
@@ -93,9 +94,6 @@ def format_last_events(report: Report, trace_file: Path, lines: int) -> str:
     """Return the last events of a trace and the state at its end, as text."""
     if not lines or not trace_file.exists():
         return ""
-    # Imported late: most failures need no timeline, and the module imports every API.
-    from minikafka.sim.runner.timeline import format_timeline
-
     parts = [format_timeline(read_trace(str(trace_file)), last=lines), report.details]
     return "\n\n".join(filter(None, parts))
 

@@ -20,8 +20,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
+from minikafka.broker.event_history import EventHistory
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.events import Event, IsrChanged, LeaderChanged, PartitionAdded
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
@@ -38,10 +39,7 @@ from minikafka.sim.rules.invariants import (
     TransactionEvent,
 )
 from minikafka.sim.rules.share_rules import ENDING_TYPES, share_acknowledgements
-
-if TYPE_CHECKING:
-    from minikafka.broker.event_history import EventHistory
-    from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.loop import SimLoop
 
 StepKind: TypeAlias = Literal[
     "stored",  # a leader appended records of a client; `name` is their transactional id, and `text`

@@ -6,16 +6,13 @@ The explanation needs only the current state, so a wait that times out can use i
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
 from minikafka.core.quorum.commit import majority_count
 from minikafka.faults import Endpoint, listed, named
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.image import MetadataImage
-    from minikafka.core.metadata.image_parts import PartitionImage
-    from minikafka.sim.model.partition_model import ClusterModel
+lazy from minikafka.core.metadata.image import MetadataImage
+lazy from minikafka.core.metadata.image_parts import PartitionImage
+lazy from minikafka.sim.model.partition_model import ClusterModel
 
 NONE_WORKS = "no broker is running"
 WORKS = "all brokers are running, and all replicas are in sync"

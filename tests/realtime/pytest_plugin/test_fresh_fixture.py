@@ -5,15 +5,12 @@ from __future__ import annotations
 import socket
 from collections import Counter
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.support.patience import PATIENCE_S
 from tests.support.process import live_tasks, needs_proc, no_thread_left, open_sockets
-
-if TYPE_CHECKING:
-    from minikafka import Cluster
+lazy from minikafka import Cluster
 
 confluent_kafka = pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
 

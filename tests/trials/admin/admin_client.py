@@ -10,7 +10,7 @@ import asyncio
 import dataclasses
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from random import Random
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.cluster.client.admin_client import AdminClient
@@ -29,9 +29,7 @@ from minikafka.core.wire.produce import ProducePartition, ProduceRequest, Produc
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.sim.simulation import Simulation
 
 TIMEOUT_MS = 1_500
 """The timeout in requests. The client waits twice as long for a response."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from itertools import count, cycle
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import BrokerBug, ConnectionLost, KafkaError
 from tests.trials.admin.admin_client import Admin, ConfirmedChange
@@ -15,9 +14,7 @@ from tests.trials.admin.mistaken_scenarios import MISTAKEN_SCENARIOS
 from tests.trials.admin.share_scenarios import SHARE_SCENARIOS
 from tests.trials.admin.topic_scenarios import TOPIC_SCENARIOS
 from tests.trials.admin.transaction_scenarios import TRANSACTION_SCENARIOS
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.sim.simulation import Simulation
 
 SCENARIOS = {
     **TOPIC_SCENARIOS,

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import METADATA_PARTITION
@@ -18,12 +17,10 @@ from minikafka.core.log.damage.own_files import is_partition_log_file, log_names
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, split_batches
 from minikafka.sim.chaos import restart_after
+from minikafka.sim.engine.disk import SimDisk
+from minikafka.sim.simulation import BrokerHost, Simulation
 from tests.trials.fault_state import fault_state
 from tests.trials.rules.final_checks import check_disks_repaired
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.disk import SimDisk
-    from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
     "DISK_KINDS",

@@ -9,20 +9,18 @@ import asyncio
 import contextlib
 from collections.abc import Sequence
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.groups.group_commands import GroupProtocol
+from minikafka.core.groups.state.classic_group import ClassicGroup
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.chaos import crash_and_restart, pick_broker_to_take_down
+from minikafka.sim.engine.hosts import Host
+from minikafka.sim.simulation import BrokerHost, Simulation
 from tests.trials.faults.steps import partitions_in_latest_metadata, restart_if_down, wait_at_most
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.group_commands import GroupProtocol
-    from minikafka.core.groups.state.classic_group import ClassicGroup
-    from minikafka.sim.engine.hosts import Host
-    from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
     "GROUP_KINDS",

@@ -8,14 +8,11 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.client.single_requests import Client, ProducerIdResult
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.sim.simulation import Simulation
 
 __all__ = ["PRODUCER_KINDS", "pipelined_producer"]
 

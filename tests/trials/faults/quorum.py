@@ -9,17 +9,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.quorum.commit import majority_count
 from minikafka.core.quorum.election import is_candidate_log_up_to_date
+from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.sim.chaos import restart_after
+from minikafka.sim.simulation import Simulation
 from tests.trials.fault_state import fault_state
-
-if TYPE_CHECKING:
-    from minikafka.core.quorum.machine import QuorumMachine
-    from minikafka.sim.simulation import Simulation
 
 __all__ = ["QUORUM_KINDS", "changed_voters", "no_node_can_lead", "replaced_disk", "restore_voters"]
 

@@ -11,19 +11,16 @@ import contextlib
 from collections.abc import Iterator
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.rules.invariants import ResponseEvent
+from minikafka.sim.simulation import BrokerHost, Simulation
 from tests.trials.fault_state import fault_state
 from tests.trials.faults.replication import find_controller_host, is_fenced, leads_any_partition
 from tests.trials.faults.steps import are_all_brokers_running, wait_at_most
-
-if TYPE_CHECKING:
-    from minikafka.sim.rules.invariants import ResponseEvent
-    from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
     "AIMED_KINDS",

@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ConnectionLost, KafkaError
@@ -17,12 +16,10 @@ from minikafka.core.config.keys import ConfigInput
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.simulation import Simulation
 from tests.trials.fault_state import fault_state
 from tests.trials.faults.steps import run_as_exclusive_fault
 from tests.trials.workloads.trial_producer import TrialProducer
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
 
 __all__ = ["RARE_CLIENT_KINDS", "awkward_producer", "offset_reader"]
 

@@ -8,12 +8,14 @@ from __future__ import annotations
 import asyncio
 import uuid
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import format_base64_uuid
+from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.simulation import BrokerHost, Simulation
 from tests.trials.fault_state import fault_state
 from tests.trials.faults.group import MEMBER_HOST, member_hosts, pick_running_host, send_to_group_coordinator
 from tests.trials.faults.steps import (
@@ -23,10 +25,6 @@ from tests.trials.faults.steps import (
     run_as_exclusive_fault,
     wait_at_most,
 )
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.state.consumer_group import ConsumerGroup
-    from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = ["RARE_GROUP_KINDS", "refused_removal", "stubborn_member"]
 

@@ -8,16 +8,13 @@ from __future__ import annotations
 
 import asyncio
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.sim.chaos import restart_after
+from minikafka.sim.simulation import BrokerHost, Simulation
 from tests.trials.fault_state import fault_state
 from tests.trials.faults.disk import is_topic_log_file, random_checksummed_position
 from tests.trials.faults.steps import are_all_brokers_running, partitions_in_latest_metadata, wait_at_most
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
     "DIRECTED_KINDS",

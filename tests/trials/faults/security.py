@@ -7,13 +7,10 @@ from __future__ import annotations
 
 import asyncio
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.cluster.internals import brokers_of
+from minikafka.sim.simulation import Simulation
 from tests.trials.fault_state import fault_state
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
 
 __all__ = ["SECURITY_KINDS", "ended_certificate", "expired_tokens"]
 

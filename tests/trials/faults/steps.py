@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
 
+from minikafka.core.metadata.image_parts import PartitionImage
+from minikafka.sim.engine.hosts import Host
+from minikafka.sim.simulation import Simulation
 from tests.trials.fault_state import fault_state
-
-if TYPE_CHECKING:
-    from minikafka.core.metadata.image_parts import PartitionImage
-    from minikafka.sim.engine.hosts import Host
-    from minikafka.sim.simulation import Simulation
 
 
 def are_all_brokers_running(simulation: Simulation) -> bool:

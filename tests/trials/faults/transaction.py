@@ -7,16 +7,13 @@ from __future__ import annotations
 
 import asyncio
 from random import Random
-from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.core.transactions.metadata import PREPARED
 from minikafka.sim.chaos import crash_and_restart
+from minikafka.sim.simulation import BrokerHost, Simulation
 from tests.trials.faults.group import isolate_until_leadership_lost, pick_running_host, pick_stoppable_leader
 from tests.trials.faults.steps import restart_if_down, wait_at_most
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
     "APPLICATION_HOST",

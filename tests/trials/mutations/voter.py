@@ -15,6 +15,7 @@ from minikafka.core.quorum.effects import HighWatermarkAdvanced
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.voter_changes import check_ready_for_voter_change
+from minikafka.core.quorum.voter_changes import remove_voter as real
 from minikafka.core.quorum.voters import VoterHistory
 from tests.trials.mutations.mutation import Mutation, Patch, hasty, patch_by_replacing, patch_to_return
 from tests.trials.mutations.quorum import SNAPSHOTS
@@ -43,8 +44,6 @@ def _write_that_publishes_unflushed_snapshots(self: Any, snapshot: Any, data: by
 
 
 def _bug_that_removes_two_voters_at_once() -> list[Patch]:
-    from minikafka.core.quorum.voter_changes import remove_voter as real
-
     def check_only_readiness_for_voter_change(
         history: Any, voters: Any, high_watermark: int, epoch_start_offset: int
     ) -> None:

@@ -13,7 +13,10 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import aiokafka
+lazy import aiokafka.errors
 
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.cluster.views.fetched_records import FETCH_VERSION, fetch_request
@@ -21,13 +24,11 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse
 from minikafka.core.wire.versions import ApiKey
+from minikafka.sim.engine.hosts import Host
 from minikafka.sim.engine.sim_errors import SimError
+from minikafka.sim.simulation import Simulation
 from tests.trials.histories.history import History
 from tests.trials.logins import login_options
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.hosts import Host
-    from minikafka.sim.simulation import Simulation
 
 WAIT_MS = 300
 GAP_S = 0.1
@@ -127,10 +128,8 @@ class ClientWorkload:
         await cancel_and_wait(*self._consumers)
 
     async def _run_producer(self, name: str, acks: int | str, idempotent: bool, gap_s: float) -> None:
-        from aiokafka import AIOKafkaProducer
-
         draws = Random(f"{self._simulation.seed}:{name}")  # noqa: S311 - reproducible
-        producer = AIOKafkaProducer(
+        producer = aiokafka.AIOKafkaProducer(
             bootstrap_servers=self._simulation.bootstrap_servers,
             **login_options(self._simulation),
             client_id=name,
@@ -161,8 +160,6 @@ class ClientWorkload:
     async def _send_and_record_outcome(
         self, producer: Any, name: str, acks: int | str, topic_partition: tuple[str, int], value: bytes
     ) -> asyncio.Future[Any] | None:
-        from aiokafka.errors import KafkaError
-
         topic, partition = topic_partition
         history = self._history
         simulation = self._simulation
@@ -170,7 +167,7 @@ class ClientWorkload:
         token = history.record_send_start(name, topic, partition, value, number, _now_ms())
         try:
             future: asyncio.Future[Any] = await producer.send(topic, value, partition=partition)
-        except KafkaError:
+        except aiokafka.errors.KafkaError:
             history.record_send_failure(token, _now_ms())  # the record was never queued
             return None
 
@@ -196,9 +193,7 @@ class ClientWorkload:
             self._simulation.note(f"{name} does not fetch any more")
 
     def _create_consumer(self, name: str, **options: object) -> Any:
-        from aiokafka import AIOKafkaConsumer
-
-        return AIOKafkaConsumer(
+        return aiokafka.AIOKafkaConsumer(
             bootstrap_servers=self._simulation.bootstrap_servers,
             **login_options(self._simulation),
             client_id=name,
@@ -214,34 +209,28 @@ class ClientWorkload:
         aiokafka 0.14 does not report the end of its fetcher. The fetcher ends with a KeyError
         if a request times out on a closed connection.
         """
-        from aiokafka import TopicPartition
-        from aiokafka.errors import KafkaError, OffsetOutOfRangeError
-
-        partitions = [TopicPartition(*topic_partition) for topic_partition in self._partitions]
+        partitions = [aiokafka.TopicPartition(*topic_partition) for topic_partition in self._partitions]
         consumer.assign(partitions)
         self._seek_to_beginning(consumer, name, partitions)
         while not consumer._fetcher.error_future.done():
             try:
                 batches = await consumer.getmany(timeout_ms=1_000, max_records=200)
-            except OffsetOutOfRangeError as error:
+            except aiokafka.errors.OffsetOutOfRangeError as error:
                 self._seek_to_beginning(consumer, name, list(error.args[0]))
                 continue
-            except KafkaError:
+            except aiokafka.errors.KafkaError:
                 continue
             self._record_polls(name, batches)
 
     async def _poll_end_offsets(self, name: str) -> None:
-        from aiokafka import TopicPartition
-        from aiokafka.errors import KafkaError
-
         consumer = self._create_consumer(name)
         await _start_with_retries(consumer)
-        partitions = [TopicPartition(*topic_partition) for topic_partition in self._partitions]
+        partitions = [aiokafka.TopicPartition(*topic_partition) for topic_partition in self._partitions]
         try:
             while True:
                 try:
                     await consumer.end_offsets(partitions)
-                except KafkaError, KeyError:  # as in `_poll_records`
+                except aiokafka.errors.KafkaError, KeyError:  # as in `_poll_records`
                     await asyncio.sleep(WATCH_S)
                     continue
                 self._simulation.operations += 1
@@ -264,12 +253,10 @@ class ClientWorkload:
 
 async def _start_with_retries(client: Any) -> None:
     """Start a client, and retry until that succeeds."""
-    from aiokafka.errors import KafkaError
-
     while True:
         try:
             await client.start()
-        except KafkaError, OSError:
+        except aiokafka.errors.KafkaError, OSError:
             await asyncio.sleep(RETRY_S)
         else:
             return
@@ -277,11 +264,9 @@ async def _start_with_retries(client: Any) -> None:
 
 async def close_consumer(consumer: Any) -> None:
     """Close a consumer, even if `stop` raises the error that ended its fetcher."""
-    from aiokafka.errors import KafkaError
-
     try:
         await consumer.stop()
-    except KafkaError, KeyError:
+    except aiokafka.errors.KafkaError, KeyError:
         await consumer._client.close()
 
 
@@ -304,9 +289,7 @@ async def close_client_or_restart_its_process(
     simulation: Simulation, name: str, client: Any, *errors: type[BaseException]
 ) -> None:
     """Close a client. Restart its process if closing times out or fails, also with `errors`."""
-    from aiokafka.errors import KafkaError
-
-    errors += (TimeoutError, asyncio.CancelledError, KafkaError, KeyError)
+    errors += (TimeoutError, asyncio.CancelledError, aiokafka.errors.KafkaError, KeyError)
     try:
         async with asyncio.timeout(STOP_S):
             await client.stop()

@@ -14,7 +14,7 @@ import uuid
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from random import Random
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol
+from typing import Any, ClassVar, Protocol
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders, parse_bootstrap_servers
 from minikafka.cluster.client.errors import Backoff, raise_for_error_code
@@ -28,10 +28,8 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 from tests.trials.workloads.heartbeats import Heartbeats, await_cancelled_heartbeats
 from tests.trials.workloads.member_views import MemberViews
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
-    from tests.trials.profiles import GroupPlan
+lazy from minikafka.sim.simulation import Simulation
+lazy from tests.trials.profiles import GroupPlan
 
 WAIT_MS = 700
 _EARLIEST = -2

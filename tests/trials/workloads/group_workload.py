@@ -11,12 +11,18 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import aiokafka.errors
+lazy import aiokafka.structs
+lazy from aiokafka.coordinator.assignors import range, roundrobin
+lazy from aiokafka.coordinator.assignors.sticky import sticky_assignor
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 from minikafka.core.base.errors import KafkaError as MinikafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerState
 from minikafka.core.shares.share_state_records import ShareKey
@@ -24,6 +30,7 @@ from minikafka.sim.model.consumer_group_model import owned_partitions
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.offset_rules import assigned_partitions
 from minikafka.sim.rules.subjects import Problem, Subject
+from minikafka.sim.simulation import Simulation
 from tests.trials.faults.group import MEMBER_HOST
 from tests.trials.profiles import GroupPlan
 from tests.trials.workloads.client_workload import close_client_or_restart_its_process, fail_run_on_error
@@ -31,11 +38,6 @@ from tests.trials.workloads.consumer_member import ConsumerProtocolClient, Membe
 from tests.trials.workloads.member_views import MemberViews
 from tests.trials.workloads.share_member import ShareGroupClient
 from tests.trials.workloads.streams_member import StreamsGroupClient
-
-if TYPE_CHECKING:
-    from minikafka.core.groups.group_coordinator import GroupCoordinator
-    from minikafka.sim.simulation import Simulation
-    from tests.trials.profiles import GroupPlan
 
 _DAY_MS = 86_400_000
 REQUEST_TIMEOUT_MS = 8_000
@@ -366,8 +368,6 @@ class _AiokafkaMember:
 
     async def _consume_with_restarts(self) -> None:
         """Read and commit in a loop, with a new consumer after each error or leave."""
-        from aiokafka.errors import KafkaError
-
         self._lives += 1
         seed = self._groups.simulation.seed
         draws = Random(f"{seed}:{self._name}:{self._lives}")  # noqa: S311 - reproducible
@@ -376,7 +376,7 @@ class _AiokafkaMember:
             try:
                 await consumer.start()
                 await self._poll_loop(consumer, draws)
-            except KafkaError, OSError, KeyError:
+            except aiokafka.errors.KafkaError, OSError, KeyError:
                 # aiokafka 0.14 raises KeyError if a request times out on a closed connection.
                 await asyncio.sleep(RETRY_S)
             await self._leave_group(consumer)
@@ -394,13 +394,11 @@ class _AiokafkaMember:
         await close_client_or_restart_its_process(self._groups.simulation, self._name, consumer)
 
     def _create_consumer(self, draws: Random) -> Any:
-        from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
-
         groups = self._groups
         plan = self._plan
         name = self._name
 
-        class Listener(ConsumerRebalanceListener):  # type: ignore[misc]
+        class Listener(aiokafka.ConsumerRebalanceListener):  # type: ignore[misc]
             async def on_partitions_revoked(self, revoked: Any) -> None:
                 """Do nothing: the member keeps no state for its partitions."""
 
@@ -408,7 +406,7 @@ class _AiokafkaMember:
                 generation = consumer._find_coordinator.generation
                 groups.record_ownership(plan.name, generation, name, assigned)
 
-        consumer = AIOKafkaConsumer(
+        consumer = aiokafka.AIOKafkaConsumer(
             bootstrap_servers=groups.simulation.bootstrap_servers,
             client_id=name,
             group_id=plan.name,
@@ -444,29 +442,23 @@ class _AiokafkaMember:
 
     async def _commit_offsets(self, consumer: Any, batches: Mapping[Any, list[Any]]) -> None:
         """Commit the offsets after these records, or the current positions without records."""
-        from aiokafka.errors import CommitFailedError, IllegalStateError
-        from aiokafka.structs import OffsetAndMetadata
-
         self._commits += 1
         metadata = f"{self._name}:{self._lives}:{self._commits}"
         offsets = {
-            partition: OffsetAndMetadata(records[-1].offset + 1, metadata) for partition, records in batches.items()
+            partition: aiokafka.structs.OffsetAndMetadata(records[-1].offset + 1, metadata)
+            for partition, records in batches.items()
         }
         try:
             await consumer.commit(offsets or None)
-        except CommitFailedError, IllegalStateError:
+        except aiokafka.errors.CommitFailedError, aiokafka.errors.IllegalStateError:
             return  # the group has rebalanced without this member; the records are read again
 
 
 def _new_assignor_class(name: str) -> Any:
     """Return a new subclass of an assignor, because the sticky one keeps state in its class."""
-    from aiokafka.coordinator.assignors.range import RangePartitionAssignor
-    from aiokafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
-    from aiokafka.coordinator.assignors.sticky.sticky_assignor import StickyPartitionAssignor
-
     known = {
-        "range": RangePartitionAssignor,
-        "roundrobin": RoundRobinPartitionAssignor,
-        "sticky": StickyPartitionAssignor,
+        "range": range.RangePartitionAssignor,
+        "roundrobin": roundrobin.RoundRobinPartitionAssignor,
+        "sticky": sticky_assignor.StickyPartitionAssignor,
     }
     return type(name, (known[name],), {})

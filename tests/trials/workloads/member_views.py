@@ -7,14 +7,11 @@ not yet received the response with that error (KIP-848).
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_OFFSET, TopicPartition
 from minikafka.sim.rules.subjects import Subject
-
-if TYPE_CHECKING:
-    from minikafka.sim.model.group_model import OffsetsModel
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.sim.model.group_model import OffsetsModel
+lazy from minikafka.sim.simulation import Simulation
 
 
 class MemberViews:

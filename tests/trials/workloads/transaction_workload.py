@@ -14,7 +14,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import aiokafka
+lazy import aiokafka.errors
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
@@ -28,6 +31,7 @@ from minikafka.sim.clients.coordinator_link import CoordinatorLink
 from minikafka.sim.clients.own_producer import ProducerBatch
 from minikafka.sim.rules.read_committed_rules import scan_transactions
 from minikafka.sim.rules.subjects import Subject
+from minikafka.sim.simulation import Simulation
 from tests.trials.faults.transaction import APPLICATION_HOST
 from tests.trials.profiles import APPLIED, LEDGER, TransactionPlan
 from tests.trials.rules.final_checks import first_unfinished_transaction
@@ -38,9 +42,6 @@ from tests.trials.workloads.client_workload import (
 )
 from tests.trials.workloads.transaction_ledger import Attempt, TransactionLedger, committed_values
 from tests.trials.workloads.trial_producer import TrialProducer, fetch_stable_offsets
-
-if TYPE_CHECKING:
-    from minikafka.sim.simulation import Simulation
 
 APPLIER_GROUP = "appliers"
 _RETRY_S = 0.5
@@ -229,27 +230,23 @@ class TransactionWorkload:
 
     async def _run_read_committed_consumer(self) -> None:
         """Read committed records until cancelled. Start again at offset 0 after an error."""
-        from aiokafka import TopicPartition as ClientPartition
-        from aiokafka.errors import KafkaError as ClientError
-        from aiokafka.errors import OffsetOutOfRangeError
-
         while True:
             consumer = _create_read_committed_consumer(self.simulation, "read-committed")
             try:
                 await consumer.start()
-                partitions = [ClientPartition(*topic_partition) for topic_partition in self.output_partitions]
+                partitions = [aiokafka.TopicPartition(*topic_partition) for topic_partition in self.output_partitions]
                 consumer.assign(partitions)
                 for topic_partition in partitions:
                     consumer.seek(topic_partition, 0)
                 while not consumer._fetcher.error_future.done():
                     try:
                         batches = await consumer.getmany(timeout_ms=1_000, max_records=200)
-                    except OffsetOutOfRangeError as error:
+                    except aiokafka.errors.OffsetOutOfRangeError as error:
                         for topic_partition in error.args[0]:
                             consumer.seek(topic_partition, 0)
                         continue
                     self._check_polled_records(batches)
-            except ClientError, OSError, KeyError:
+            except aiokafka.errors.KafkaError, OSError, KeyError:
                 await asyncio.sleep(1.0)
             await close_consumer(consumer)
 
@@ -264,9 +261,7 @@ class TransactionWorkload:
 
 def _create_read_committed_consumer(simulation: Simulation, name: str, group: str | None = None) -> Any:
     """Return a read_committed consumer that neither commits nor resets its positions."""
-    from aiokafka import AIOKafkaConsumer
-
-    return AIOKafkaConsumer(
+    return aiokafka.AIOKafkaConsumer(
         bootstrap_servers=simulation.bootstrap_servers,
         client_id=name,
         group_id=group,
@@ -306,21 +301,17 @@ class _Application:
                 await asyncio.sleep(draws.uniform(_RETRY_S, 2 * _RETRY_S))
 
     async def _run_until_error(self, draws: Random) -> None:
-        from aiokafka.errors import KafkaError as ClientError
-
         producer = self._create_producer(draws)
         try:
             await producer.start()
             await self._write_transactions(producer, draws)
-        except (ClientError, OSError, KeyError, AssertionError) as error:
+        except (aiokafka.errors.KafkaError, OSError, KeyError, AssertionError) as error:
             # aiokafka 0.14 raises AssertionError if a producer is fenced while it sends.
             self._work.simulation.note(f"{self.name} begins anew: {error!r}")
         await close_client_or_restart_its_process(self._work.simulation, self.name, producer, AssertionError)
 
     def _create_producer(self, draws: Random) -> Any:
-        from aiokafka import AIOKafkaProducer
-
-        return AIOKafkaProducer(
+        return aiokafka.AIOKafkaProducer(
             bootstrap_servers=self._work.simulation.bootstrap_servers,
             client_id=self.name,
             transactional_id=self.name,
@@ -408,15 +399,13 @@ class ExactlyOnceProcessor(_Application):
         aiokafka 0.14 mistakes a refused OffsetFetch for a group without committed offsets, so
         this method fetches the offsets itself.
         """
-        from aiokafka import TopicPartition as ClientPartition
-
         bootstrap = self._work.simulation.bootstrap_servers
         known = await fetch_stable_offsets(
             CoordinatorLink(bootstrap, APPLIER_GROUP, self.name, draws), APPLIER_GROUP, self._inputs, draws
         )
-        consumer.assign([ClientPartition(*topic_partition) for topic_partition in self._inputs])
+        consumer.assign([aiokafka.TopicPartition(*topic_partition) for topic_partition in self._inputs])
         for topic_partition in self._inputs:
-            consumer.seek(ClientPartition(*topic_partition), known.get(topic_partition, 0))
+            consumer.seek(aiokafka.TopicPartition(*topic_partition), known.get(topic_partition, 0))
 
     async def _process_in_transaction(self, producer: Any, batches: dict[Any, list[Any]]) -> None:
         """Write the results of these records and commit their offsets, in one transaction."""

@@ -10,7 +10,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import aiokafka
+lazy import aiokafka.errors
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ConnectionLost, KafkaError
@@ -23,10 +26,8 @@ from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.model.log_chains import LogView
 from minikafka.sim.rules.invariants import MaintenanceEvent
 from tests.trials.rules.log_views import view_of
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.sim.simulation import Simulation
+lazy from minikafka.broker.broker import Broker
+lazy from minikafka.sim.simulation import Simulation
 
 AGED = "aged"
 SIZED = "sized"
@@ -143,12 +144,8 @@ class UpkeepWorkload:
 
     async def _join_commit_and_leave(self) -> None:
         """Join a group as its only member, commit offset 0 at once, and leave later."""
-        from aiokafka import AIOKafkaConsumer
-        from aiokafka import TopicPartition as ClientPartition
-        from aiokafka.errors import KafkaError as ClientError
-
         left_s = self._draws.uniform(0.4, 0.9) * self._end_s
-        consumer: Any = AIOKafkaConsumer(
+        consumer: Any = aiokafka.AIOKafkaConsumer(
             LONG,
             bootstrap_servers=self._simulation.bootstrap_servers,
             client_id=_GROUP,
@@ -161,9 +158,9 @@ class UpkeepWorkload:
         try:
             await consumer.start()
             await consumer.getmany(timeout_ms=1_000)
-            await consumer.commit({ClientPartition(LONG, 0): 0})
+            await consumer.commit({aiokafka.TopicPartition(LONG, 0): 0})
             await asyncio.sleep(max(0.0, left_s - self._simulation.now))
-        except (ClientError, OSError, KeyError) as error:
+        except (aiokafka.errors.KafkaError, OSError, KeyError) as error:
             self._simulation.note(f"{_GROUP} leaves early: {error!r}")
         # After an error too, because its heartbeats would keep the group's offsets from expiring.
         # aiokafka's `stop` raises CancelledError if a fetch waits for its retry.

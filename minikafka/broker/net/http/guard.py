@@ -9,16 +9,16 @@ machines can reach the server, it also needs a token.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
+lazy import hmac
+lazy import ipaddress
+lazy import urllib.parse
 
 from msgspec import Struct
 
 from minikafka.broker.net.http.errors import HttpError
 from minikafka.core.base.errors import ErrorCode
 
-if TYPE_CHECKING:
-    # The functions import their modules, so that a starting cluster does not wait for them.
-    from ipaddress import IPv4Address, IPv6Address
+# The functions import their modules, so that a starting cluster does not wait for them.
 
 FORBIDDEN = 403
 UNAUTHORIZED = 401
@@ -89,8 +89,6 @@ class AccessPolicy(Struct, frozen=True):
             message = "this server rejects requests from web pages of other origins"
             raise HttpError(FORBIDDEN, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, message)
         if self.token is not None and not open_to_all:
-            import hmac
-
             scheme, _, given = headers.get("Authorization", "").partition(" ")
             ours = self.token.encode("utf-8")
             theirs = given.strip().encode("utf-8", "surrogateescape")
@@ -112,9 +110,7 @@ class AccessPolicy(Struct, frozen=True):
         return _parse_ip_address(name) is not None
 
 
-def _parse_ip_address(name: str) -> IPv4Address | IPv6Address | None:
-    import ipaddress
-
+def _parse_ip_address(name: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     try:
         return ipaddress.ip_address(name)
     except ValueError:
@@ -123,10 +119,8 @@ def _parse_ip_address(name: str) -> IPv4Address | IPv6Address | None:
 
 def _parse_host_name(host: str) -> str | None:
     """Return the host name in a Host header, or None if the header is invalid."""
-    from urllib.parse import urlsplit
-
     try:
-        parts = urlsplit(f"//{host}")
+        parts = urllib.parse.urlsplit(f"//{host}")
         _ = parts.port  # raises ValueError if the port is invalid
     except ValueError:
         return None
@@ -136,10 +130,8 @@ def _parse_host_name(host: str) -> str | None:
 def _is_cross_origin(method: str, headers: Mapping[str, str], host: str) -> bool:
     origin = headers.get("Origin")
     if origin is not None:
-        from urllib.parse import urlsplit
-
         try:
-            parts = urlsplit(origin)
+            parts = urllib.parse.urlsplit(origin)
         except ValueError:
             return True
         return parts.scheme not in ("http", "https") or parts.netloc.lower() != host.lower()

@@ -6,9 +6,9 @@ Counterpart: org.apache.kafka.common.security.ssl.DefaultSslEngineFactory; KIP-6
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from msgspec import Struct
+lazy from cryptography.hazmat.primitives import serialization
+lazy from cryptography.hazmat.primitives.serialization import pkcs12
 
 from minikafka.core.base.text_files import decode_text_file
 from minikafka.core.config.values import ConfigError
@@ -17,9 +17,6 @@ from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.tls.pem_blocks import pem_blocks
 from minikafka.system import read_limited
 from minikafka.unpatched.files import Path
-
-if TYPE_CHECKING:
-    from cryptography.hazmat.primitives.serialization.pkcs12 import PKCS12KeyAndCertificates
 
 _JKS = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
 _STORE_BYTES_MAX = 16 << 20
@@ -69,11 +66,11 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
             f"ssl.key.password does not decrypt the key in {location}, which has the password of "
             "the store; leave ssl.key.password out"
         )
-    from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
-
-    private = store.key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    private = store.key.private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
     certificates = [store.cert, *store.additional_certs]
-    chain_pem = b"".join(entry.certificate.public_bytes(Encoding.PEM) for entry in certificates)
+    chain_pem = b"".join(entry.certificate.public_bytes(serialization.Encoding.PEM) for entry in certificates)
     return KeyStore(private + chain_pem, None)
 
 
@@ -96,10 +93,8 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
     if text is not None:
         return _extract_trusted_certificates(text, location)
     store = _load_pkcs12(location, data, configs, "ssl.truststore.password")
-    from cryptography.hazmat.primitives.serialization import Encoding
-
     certificates = [*([store.cert] if store.cert else []), *store.additional_certs]
-    return b"".join(entry.certificate.public_bytes(Encoding.PEM) for entry in certificates).decode()
+    return b"".join(entry.certificate.public_bytes(serialization.Encoding.PEM) for entry in certificates).decode()
 
 
 def _pem_text(data: bytes, location: str) -> str | None:
@@ -139,18 +134,18 @@ def _read_store_file(name: str, location: str) -> bytes:
         raise ConfigError(f"cannot read {name}={location}: {error.strerror}") from error
 
 
-def _load_pkcs12(location: str, data: bytes, configs: ListenerConfigs, password_name: str) -> PKCS12KeyAndCertificates:
+def _load_pkcs12(
+    location: str, data: bytes, configs: ListenerConfigs, password_name: str
+) -> pkcs12.PKCS12KeyAndCertificates:
     if data.startswith(_JKS):
         raise ConfigError(
             f"{location} has Java's old format JKS; convert it with keytool -importkeystore "
             f"-srckeystore {location} -destkeystore {location}.p12 -deststoretype PKCS12"
         )
     require_cryptography(f"the PKCS#12 file {location}")
-    from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
-
     password = configs.get_text(password_name)
     try:
-        return load_pkcs12(data, None if password is None else password.encode())
+        return pkcs12.load_pkcs12(data, None if password is None else password.encode())
     except ValueError as error:
         fix = f"set {password_name}" if password is None else f"check {password_name}"
         if "password" not in str(error):

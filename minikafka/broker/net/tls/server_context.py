@@ -136,7 +136,7 @@ def temporary_directory() -> str:
     Raises:
         ConfigError: there is no writable one, as in a container with a read-only root.
     """
-    import tempfile  # not at the top: pyfakefs loads a copy of its own for each test
+    import tempfile  # noqa: PLC0415 - pyfakefs loads a copy of its own for each test
 
     try:
         return tempfile.gettempdir()

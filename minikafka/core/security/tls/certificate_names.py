@@ -10,6 +10,7 @@ from collections.abc import Callable
 from functools import lru_cache
 
 from msgspec import Struct
+lazy from cryptography import x509
 
 from minikafka.core.base.regex.java_pattern import JavaPattern
 from minikafka.core.base.regex.machine import RegexError
@@ -128,8 +129,6 @@ def apply_principal_mapping_rules(name: str, rules: str) -> str:
 def distinguished_name(certificate: bytes) -> str:
     """Return the subject of a certificate (DER) as Java writes it: most specific part first."""
     require_cryptography("ssl.client.auth")
-    from cryptography import x509
-
     subject = x509.load_der_x509_certificate(certificate).subject
 
     def format_attribute(attribute: x509.NameAttribute[str | bytes]) -> str:

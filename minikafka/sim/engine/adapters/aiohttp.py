@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import sys
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
-    from minikafka.sim.engine.plugs import Patches
+lazy from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.plugs import Patches
 
 
 def clear_aiohttp_date_cache(loop: SimLoop, patches: Patches) -> None:

@@ -8,11 +8,13 @@ from __future__ import annotations
 import gc
 import sys
 import zlib
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
-    from minikafka.sim.engine.plugs import Patches
+lazy import aiokafka
+lazy import aiokafka.conn
+
+lazy from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.plugs import Patches
 
 
 def make_aiokafka_deterministic(loop: SimLoop, patches: Patches) -> None:
@@ -57,10 +59,7 @@ def mark_clients_closed(loop: SimLoop) -> None:
     """
     if "aiokafka" not in sys.modules:
         return
-    from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
-    from aiokafka.conn import AIOKafkaConnection
-
-    kinds: list[type] = [AIOKafkaConnection, AIOKafkaConsumer, AIOKafkaProducer]
+    kinds: list[type] = [aiokafka.conn.AIOKafkaConnection, aiokafka.AIOKafkaConsumer, aiokafka.AIOKafkaProducer]
     for kind in kinds:  # the list grows meanwhile
         kinds += kind.__subclasses__()
     # An instance refers to its class. Objects from before the run are omitted, because they are frozen.

@@ -16,13 +16,11 @@ import traceback
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import copy_context
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from minikafka.sim.engine.import_watch import adapt_module_once_loaded
-
-if TYPE_CHECKING:
-    from minikafka.sim.engine.loop import SimLoop
-    from minikafka.sim.engine.plugs import Patches
+lazy from minikafka.sim.engine.loop import SimLoop
+lazy from minikafka.sim.engine.plugs import Patches
 
 _BACKEND_MODULE = "anyio._backends._asyncio"
 _THREADS_MODULE = "anyio._core._eventloop"

@@ -11,7 +11,7 @@ import struct
 import uuid
 from collections import deque
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
@@ -29,9 +29,7 @@ from tests.support.raw_socket import (
     produce,
     touch,
 )
-
-if TYPE_CHECKING:
-    from minikafka import Cluster
+lazy from minikafka import Cluster
 
 pytestmark = pytest.mark.kafka(brokers=3, topics={"honest": 1, "abused": 1})
 

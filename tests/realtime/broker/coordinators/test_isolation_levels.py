@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 import gc
-from typing import TYPE_CHECKING
 
 import pytest
 
 from tests.support.transaction_reads import ABORTED, CLIENTS, COMMITTED, ISOLATIONS
-
-if TYPE_CHECKING:
-    from minikafka import Cluster
-    from tests.support.external import ExternalCluster
+lazy from minikafka import Cluster
+lazy from tests.support.external import ExternalCluster
 
 pytestmark = [pytest.mark.client, pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")]
 SILENCE_S = 0.2

@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 import pytest
 
 from minikafka.broker.apis.dispatch import Dispatcher
 from minikafka.broker.apis.registry import CloseConnection
+from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.core.security.session import OPEN_SESSION
 from minikafka.core.wire.codec import encode_request
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import SERVED, ApiKey
 from tests.support.broker_stub import BrokerStub
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
 
 BETWEEN_BROKERS = [key for key, row in SERVED.items() if row.internal]
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 from crc32c import crc32c
@@ -27,9 +27,7 @@ from minikafka.core.wire.produce import (
 )
 from tests.support.broker_stub import BrokerStub
 from tests.support.builders import batch_of, record
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
+lazy from minikafka.broker.broker import Broker
 
 ALONE = [[1]]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import random
 import uuid
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 
@@ -13,6 +13,7 @@ from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.records.batch import Batch
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
 from minikafka.core.wire.fetch import (
     FetchPartition,
@@ -25,10 +26,7 @@ from minikafka.core.wire.fetch import (
 from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub
 from tests.support.builders import producer_batch
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
-    from minikafka.core.records.batch import Batch
+lazy from minikafka.broker.broker import Broker
 
 BY_NAME, BY_ID = 12, 17
 ABSENT_ID = uuid.UUID(int=9)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 
@@ -16,9 +16,7 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
 from minikafka.core.wire.shapes import build_request, build_response
 from tests.support.broker_stub import BrokerStub
-
-if TYPE_CHECKING:
-    from minikafka.broker.broker import Broker
+lazy from minikafka.broker.broker import Broker
 
 FETCH, CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DESCRIBE_QUORUM = 1, 19, 20, 37, 55
 REFUSED = ErrorCode.TOPIC_AUTHORIZATION_FAILED

@@ -5,21 +5,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Coroutine
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 
 from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
 from minikafka.broker.purgatory import Purgatory
+from minikafka.broker.services import BrokerServices
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.config.values import BrokerConfig
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
 from tests.support.manual_clock import ManualClock
-
-if TYPE_CHECKING:
-    from minikafka.broker.services import BrokerServices
 
 BLOCK = 3
 BROKER_EPOCH = 9

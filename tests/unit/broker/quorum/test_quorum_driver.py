@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import uuid
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 
@@ -15,7 +15,7 @@ from minikafka.broker.purgatory import Purgatory, wait_for
 from minikafka.broker.quorum.applied_metadata import LARGE_CHANGE, PARTITIONS_AT_ONCE
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, build_quorum_response
-from minikafka.broker.services import BrokerServices, MetadataView
+from minikafka.broker.services import BrokerServices, Channels, MetadataView
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.deferred import Deferred
@@ -34,9 +34,6 @@ from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, Fet
 from minikafka.core.wire.shapes import build_response
 from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import CLUSTER_ID
-
-if TYPE_CHECKING:
-    from minikafka.broker.services import Channels
 
 VOTERS = (1,)
 

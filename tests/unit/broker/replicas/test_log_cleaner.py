@@ -4,20 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Coroutine
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import pytest
 
 from minikafka.broker.replicas import log_cleaner
 from minikafka.broker.replicas.log_cleaner import LogCleaner
+from minikafka.broker.services import BrokerServices
 from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image_parts import MetadataDelta
 from minikafka.core.metadata.metadata_records import ConfigChanged
 from tests.support.builders import producer_batch
 from tests.support.replica_cell import Cell
-
-if TYPE_CHECKING:
-    from minikafka.broker.services import BrokerServices
 
 TOPIC, BROKER = 2, 4  # config resource types
 
