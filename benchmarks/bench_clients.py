@@ -7,8 +7,6 @@ processor time of the cluster.
     python -m benchmarks.bench_clients --before ../before [--pairs 10] [--groups 500]
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

@@ -6,8 +6,6 @@ Both trees run each command in turn, in alternating order, against the same `min
     python -m benchmarks.bench_commands --before ../before [--pairs 40]
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import resource

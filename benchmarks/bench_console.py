@@ -8,8 +8,6 @@ two differ without it. Retention keeps the logs from growing. `MINIKAFKA_CHROMIU
     python -m benchmarks.bench_console --follow [--search TEXT]
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -7,8 +7,6 @@ Each minute of load has 960 records of 100 bytes, 20 transactions, 7 new members
 The arguments after `--` are those of `minikafka up`.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -3,8 +3,6 @@
 python -m benchmarks.bench_duplicates [--records 1000000] [--connections 10000]
 """
 
-from __future__ import annotations
-
 import argparse
 import socket
 import time

@@ -6,8 +6,6 @@ assignments that do not change any more. confluent-kafka with the systems' own d
     python -m benchmarks.bench_groups [--rounds 20] [--systems minikafka,mock] [--protocols consumer]
 """
 
-from __future__ import annotations
-
 import statistics
 import threading
 import time

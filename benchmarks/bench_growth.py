@@ -7,8 +7,6 @@ times the work should cost ten times as much, or less.
     python -m benchmarks.bench_growth [--only partitions,topics] [--rounds 3]
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import statistics

@@ -8,8 +8,6 @@ directory, so another checkout can be measured by running this file there.
     python -m benchmarks.bench_large_logs [--megabytes 2000] [--memory 100000000]
 """
 
-from __future__ import annotations
-
 import signal
 import statistics
 import subprocess

@@ -7,8 +7,6 @@ as garbage, or in a list from which a later test drops it.
     python -m benchmarks.bench_leftovers [--tests 200] [--rounds 1]
 """
 
-from __future__ import annotations
-
 import os
 import statistics
 import subprocess

@@ -8,8 +8,6 @@ cluster's process during the longest wait, which a busy machine changes less.
     python -m benchmarks.bench_registry
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

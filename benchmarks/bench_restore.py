@@ -6,8 +6,6 @@ is processor time, which a busy machine changes less.
     python -m benchmarks.bench_restore [--records 10000] [--rounds 50]
 """
 
-from __future__ import annotations
-
 import asyncio
 import statistics
 import time

@@ -7,8 +7,6 @@ default trial run per second and core, and how long does `bench run --virtual` t
     python -m benchmarks.bench_sim [--seeds 200] [--jobs 1]
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import statistics

@@ -8,8 +8,6 @@ compared with an empty interpreter, the first pytest fixture, and the plugin if 
     python -m benchmarks.bench_start --stored 100 --stored 1000 --processes 3
 """
 
-from __future__ import annotations
-
 import asyncio
 import json as json_module
 import os

@@ -8,8 +8,6 @@ system time of the whole command, including its start.
     python -m benchmarks.bench_streams --other ../release/.venv/bin/minikafka
 """
 
-from __future__ import annotations
-
 import json
 import os
 import resource

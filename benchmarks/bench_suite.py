@@ -6,8 +6,6 @@ peer fails is left out of the comparison with that peer, and counted.
     python -m benchmarks.bench_suite [--rounds 3] [--peers mock,tansu]
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 python -m benchmarks.bench_trace [--records 1000000]
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import subprocess

@@ -6,8 +6,6 @@ whole process, and include decoding the records that a wait returns.
     python -m benchmarks.bench_waits [--records 100000] [--topics 1] [--rounds 1]
 """
 
-from __future__ import annotations
-
 import gc
 import time
 from collections import defaultdict

@@ -6,8 +6,6 @@ result is the median and the range of the rounds, and the ratios to the peers. M
     python -m benchmarks.bench_wire [--quick] [--rounds 3] [--systems minikafka,mock]
 """
 
-from __future__ import annotations
-
 import os
 import statistics
 import sys

@@ -8,8 +8,6 @@ First line on stdout: `bootstrap.servers=…`. Then one line `TOPIC PARTITIONS` 
 creates a topic and is answered with the mock's error code; end of input ends the process.
 """
 
-from __future__ import annotations
-
 import ctypes
 import importlib.util
 import os

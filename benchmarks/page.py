@@ -4,8 +4,6 @@ A table stands between `<!-- COMMAND -->` and `<!-- end -->`, and gets the recor
 that command. A table without a result stays, with the line that names its commit.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from pathlib import Path

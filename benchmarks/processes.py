@@ -1,7 +1,5 @@
 """What the kernel knows of a process tree: memory, processor time, and its end."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Prints the tables of a benchmark, and keeps them with every sample in `results/`."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -4,8 +4,6 @@ Every system runs as processes of its own behind a bootstrap address. A peer tha
 this machine is absent, which is reported and no error. Knows nothing of what is measured.
 """
 
-from __future__ import annotations
-
 import compileall
 import contextlib
 import importlib.util

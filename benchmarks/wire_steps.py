@@ -4,8 +4,6 @@ A step is one call of the client program; it yields figures by name. The names a
 units stand in MEASURES. Knows nothing of rounds or medians.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

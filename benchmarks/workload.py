@@ -8,8 +8,6 @@ broker's. One call measures one thing and prints one JSON line:
 Knows nothing of the system behind the address.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import multiprocessing

@@ -4,8 +4,6 @@ This module has only the public names. Each is imported on first use, so an impo
 pytest plugin or the version does not load the broker.
 """
 
-from __future__ import annotations
-
 from minikafka.unpatched import files as _files  # noqa: F401 - before a test can fake the file system
 from minikafka.unpatched.modules import hide_lazy_names, install_module_keeper
 from minikafka.version import __version__

@@ -1,7 +1,5 @@
 """`python -m minikafka`: the command line."""
 
-from __future__ import annotations
-
 import sys
 
 from minikafka.cli import main

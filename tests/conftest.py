@@ -4,8 +4,6 @@ pytest-asyncio runs `async def` tests, pytest-timeout ends hangs, and pytest-xdi
 processes. Their settings are in pyproject.toml.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import logging

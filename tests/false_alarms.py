@@ -3,8 +3,6 @@
 It watches the recipes, and the tests of the manual, which run in a temporary folder.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator
 from pathlib import Path

@@ -4,8 +4,6 @@ kafka-python does not close a socket if its connection is refused, or if the cli
 `ResourceWarning` would fail whichever test runs at the next garbage collection. All other sockets still warn.
 """
 
-from __future__ import annotations
-
 import socket
 import sys
 

@@ -6,8 +6,6 @@ of the gate is in exactly one tier, so a new test cannot be forgotten. The two c
 because their tests fail if they open a port or start a program.
 """
 
-from __future__ import annotations
-
 import _socket
 import os
 import re

@@ -6,8 +6,6 @@ python -m tools.client_suites librdkafka PATH
 PATH is a checkout of the library. docs/maintainers/testing.md describes how to prepare it.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """Makes docs/reference/coverage.md: what of Kafka is there, and which clients and tools have shown it."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any

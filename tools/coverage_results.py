@@ -3,8 +3,6 @@
 Used by `make coverage`. A run replaces the results of the same commit test by test, and drops those of any other.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

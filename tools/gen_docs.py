@@ -7,8 +7,6 @@ python tools/gen_docs.py            write what is stale
 python tools/gen_docs.py --check    exit 1, with one line per document, if any is stale
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -1,7 +1,5 @@
 """Renders the reference pages that consist of tables: faults, events, options, and routes with metrics."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from inspect import getdoc, isclass

@@ -3,8 +3,6 @@
 The only argument is the descriptor of a connected socket, which that plugin passes on.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import socket

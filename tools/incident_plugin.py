@@ -4,8 +4,6 @@ The cluster runs in a child process on the current Python, which `--cluster-pyth
 over a pair of sockets, and each predicate back. This module must run on `incidents.OLD_PYTHON`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import subprocess

@@ -9,8 +9,6 @@ Old releases of the compiled clients have no wheels for the current Python. Thei
 the fixtures of incident_plugin.py, while the cluster runs on the current one.
 """
 
-from __future__ import annotations
-
 import argparse
 import ast
 import os

@@ -5,8 +5,6 @@
 Every process of this virtual environment counts while the command runs, unless it is killed.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import sysconfig

@@ -5,8 +5,6 @@ more than doubles the processor time of such tests. This module appends only the
 Python imports it before pytest does, hence PYTEST_DONT_REWRITE.
 """
 
-from __future__ import annotations
-
 import atexit
 import os
 import sys

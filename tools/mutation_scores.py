@@ -4,8 +4,6 @@ The results are stored beside docs/maintainers/mutations.md, which is generated 
 check the document without running any seed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from contextlib import closing

@@ -3,8 +3,6 @@
 `MINIKAFKA_CHROMIUM` names the browser.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -4,10 +4,9 @@
 latest release. Each class is named as users import it, and its members are in the order of the page.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
+from annotationlib import Format
 from collections.abc import Mapping
 from pkgutil import resolve_name
 from typing import Any
@@ -128,7 +127,7 @@ def resolve(name: str) -> Any:
 def public_parameters(name: str) -> list[inspect.Parameter]:
     """Return the public parameters of a function, a method or a constructor."""
     only = inspect.signature(resolve("Cluster")).parameters if name == "AsyncCluster" else _ONLY_PARAMETERS.get(name)
-    found = inspect.signature(resolve(name)).parameters.values()
+    found = inspect.signature(resolve(name), annotation_format=Format.STRING).parameters.values()
     return [each for each in found if each.name != "self" and (only is None or each.name in only)]
 
 

@@ -1,7 +1,5 @@
 """Writes the README's section of figures from the recorded results of one release."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

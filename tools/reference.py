@@ -1,10 +1,10 @@
 """Renders the reference pages from the signatures and docstrings of what `public_api.py` lists."""
 
-from __future__ import annotations
-
+import ast
 import inspect
 import re
 import textwrap
+from annotationlib import Format
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
@@ -61,21 +61,23 @@ def _methods(name: str) -> dict[str, Any]:
     return {each: value for each, value in found.items() if inspect.isfunction(value) or isinstance(value, property)}
 
 
-def _annotation(annotation: Any) -> str:
-    """A named tuple wraps the text of each annotation in a `ForwardRef`, and a `Struct` evaluates it."""
-    return (
-        annotation.__name__ if isinstance(annotation, type) else str(getattr(annotation, "__forward_arg__", annotation))
-    )
+def _field_types(kind: type) -> dict[str, str]:
+    """Return the annotations of a class as its source has them. Named tuples and structs keep only their values."""
+    (definition,) = ast.parse(inspect.getsource(kind)).body
+    assert isinstance(definition, ast.ClassDef)
+    fields = (each for each in definition.body if isinstance(each, ast.AnnAssign))
+    return {ast.unparse(each.target): ast.unparse(each.annotation) for each in fields}
 
 
 def signature(path: str) -> str:
     """Return a call as it is written, one argument a line if it is long."""
     name, value = path.rpartition(".")[2], resolve(path)
     if isinstance(value, property):
-        returns = inspect.signature(value.fget).return_annotation if value.fget else ""
+        returns = inspect.signature(value.fget, annotation_format=Format.STRING).return_annotation if value.fget else ""
         return f"{name}: {returns}"
-    found = inspect.signature(value)
+    found = inspect.signature(value, annotation_format=Format.STRING)
     name = f"async {name}" if inspect.iscoroutinefunction(value) else name
+    fields = _field_types(value) if inspect.isclass(value) else {}
     arguments, keywords_began = [], False
     for argument in public_parameters(path):
         if argument.kind is argument.KEYWORD_ONLY and not keywords_began:
@@ -87,7 +89,7 @@ def signature(path: str) -> str:
         if argument.kind is argument.VAR_KEYWORD:
             text = f"**{text}"
         if argument.annotation is not argument.empty:
-            text += f": {_annotation(argument.annotation)}"
+            text += f": {fields.get(argument.name, argument.annotation)}"
         if argument.default is not argument.empty:
             text += f" = {_default(argument.default)}"
         arguments.append(text)

@@ -8,8 +8,6 @@ python tools/score_mutations.py --list          print the bugs and their stored 
 `python tools/gen_docs.py` makes docs/maintainers/mutations.md of it.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -6,8 +6,6 @@ Each combination has a virtual environment in build/versions. A Python that is n
 from conda-forge if micromamba is installed, and else from uv.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

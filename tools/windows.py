@@ -6,8 +6,6 @@ The first run installs CPython from conda-forge into build/windows, and the whee
 a virtual environment there. docs/reference/systems.md lists what Wine cannot show.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

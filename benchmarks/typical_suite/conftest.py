@@ -1,7 +1,5 @@
 """Gives each test a new cluster of the system that the variable BENCH_SYSTEM names, with two topics."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Typical tests with aiokafka."""
 
-from __future__ import annotations
-
 import asyncio
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer

@@ -1,7 +1,5 @@
 """Typical tests with confluent-kafka."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import closing, contextmanager

@@ -1,7 +1,5 @@
 """Typical tests with kafka-python."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer

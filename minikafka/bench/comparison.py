@@ -1,7 +1,5 @@
 """Summarizes the runs of each row, and says which differences between rows exceed chance. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from statistics import median

@@ -1,7 +1,5 @@
 """An experiment: one row of a file's sweep, with the keys of docs/reference/experiments.md."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal, TypeAlias
 
 from msgspec import Meta, Struct, field

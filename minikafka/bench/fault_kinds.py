@@ -1,7 +1,5 @@
 """The faults that `do` can name, their repairs, and the roles that select brokers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from typing import Any, NamedTuple

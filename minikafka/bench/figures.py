@@ -1,7 +1,5 @@
 """The figures of a row by their paths, for the table and for `[expect]`."""
 
-from __future__ import annotations
-
 import math
 import operator
 import re

@@ -3,8 +3,6 @@
 It uses only the order of the values, so it suits figures such as a loss that is either zero or large.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Sequence

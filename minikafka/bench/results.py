@@ -3,8 +3,6 @@
 Times are seconds since the start of the load. A figure that was not measured is None.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any, Literal
 

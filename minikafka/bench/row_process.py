@@ -6,8 +6,6 @@ of progress, lists of the open changes of a user's cluster, and then the row or 
 the end of stdin cancels the run.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

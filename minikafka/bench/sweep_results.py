@@ -1,7 +1,5 @@
 """Assembles the results of a sweep from its finished runs: columns, expectations, summaries and comparisons."""
 
-from __future__ import annotations
-
 import json
 import platform
 from collections import Counter

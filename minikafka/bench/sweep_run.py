@@ -1,7 +1,5 @@
 """Runs the rows of an experiment file: one after the other, on all cores, or on Dask."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Each run is one seed of a job, whose number is the run's index. It starts from t
 that has imported everything, so its result depends only on its experiment.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Generator, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The tasks and timers that a broker runs beside its requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from typing import Any
 

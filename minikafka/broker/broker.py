@@ -4,8 +4,6 @@ Counterpart: kafka.server.BrokerServer, with the controller in the same process 
 is a voter.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property, partial

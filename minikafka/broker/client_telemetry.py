@@ -4,8 +4,6 @@ Pure: time, metadata and the random generator are arguments. Counterpart:
 org.apache.kafka.server.ClientMetricsManager. KIP-714.
 """
 
-from __future__ import annotations
-
 import random
 import uuid
 from collections import OrderedDict, deque

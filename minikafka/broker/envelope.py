@@ -5,8 +5,6 @@ user needs an envelope only if the brokers have an authorizer. Counterpart: Enve
 EnvelopeUtils; KIP-590.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple, cast
 
 from msgspec import msgpack

@@ -5,8 +5,6 @@ committed, and never if they are truncated. Nothing is logged at INFO until a fa
 failure shows.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from collections.abc import Callable, Sequence

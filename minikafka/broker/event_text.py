@@ -1,7 +1,5 @@
 """Turns events into lines of text, and merges the events of one cause across partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The client of a forwarded request."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from minikafka.core.base.principal import Principal

@@ -3,8 +3,6 @@
 Counterpart: ForwardingManager. KIP-590.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """What a broker reports about the partitions that it leads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 lazy from minikafka.broker.partition import Partition

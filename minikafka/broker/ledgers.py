@@ -4,8 +4,6 @@
 other change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import NamedTuple, Protocol
 

@@ -3,8 +3,6 @@
 Counterpart: kafka.server.BrokerLifecycleManager. KIP-500, KIP-631, KIP-966.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable
 from functools import partial

@@ -5,8 +5,6 @@ so the brokers of one process share them: DIVERGENCE(broker-loggers). Counterpar
 org.apache.kafka.server.logger.LoggingController, RuntimeLoggerManager; KIP-412.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterable, Mapping
 from functools import partial

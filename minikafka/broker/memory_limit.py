@@ -3,8 +3,6 @@
 DIVERGENCE(full-memory): Kafka has its logs on disks, and halts if a disk is full.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from weakref import WeakKeyDictionary

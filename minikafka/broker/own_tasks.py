@@ -4,8 +4,6 @@ A service usually shuts down by cancelling all other tasks and waiting for them,
 unknown tasks as leaks. Neither may reach the brokers.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Coroutine
 from contextlib import suppress
 from contextvars import Context, ContextVar

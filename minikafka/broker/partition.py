@@ -1,7 +1,5 @@
 """A partition as a broker hosts it: the log, the role, and the requests that wait for changes."""
 
-from __future__ import annotations
-
 from minikafka.broker.purgatory import Condition
 from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog

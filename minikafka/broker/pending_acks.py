@@ -3,8 +3,6 @@
 Counterpart: kafka.server.DelayedProduce.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec import Struct

@@ -5,8 +5,6 @@ for example the log end of a partition, and keeps its watchers; nothing polls. C
 Kafka's DelayedOperationPurgatory, with a heap instead of a timing wheel (docs/maintainers/design/0006).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from heapq import heapify, heappop, heappush

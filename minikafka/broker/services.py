@@ -4,8 +4,6 @@ This module imports no part of the broker, so that a part depends on this module
 neighbours that it uses, and never on the whole broker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Protocol
 

@@ -24,8 +24,6 @@ Only a failure of a follower's real disk can interrupt a round. Its requests the
 together, and none is acknowledged before it is committed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.broker.clients.write import Write

@@ -1,7 +1,5 @@
 """The causes of lost, repeated or misread records in an application, each with its evidence and its cures."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence, Set
 from enum import StrEnum
 from typing import Any

@@ -1,7 +1,5 @@
 """The errors that end a check or a run without a verdict."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

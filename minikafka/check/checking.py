@@ -1,7 +1,5 @@
 """Runs a check with the runner that fits the application: `minikafka.run_check`."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Coroutine, Mapping

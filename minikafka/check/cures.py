@@ -1,7 +1,5 @@
 """The cures that several causes share, and their wording for a program's client library and settings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from enum import StrEnum

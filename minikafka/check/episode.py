@@ -1,7 +1,5 @@
 """An episode and its parts, and the episodes that the seeds select."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """The facts that a run can show. Each cause names those that it needs, and is given only if the run has them all."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

@@ -1,7 +1,5 @@
 """Checks a program: runs without faults, and then the episodes with faults."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterable, Sequence
 from functools import cached_property, partial

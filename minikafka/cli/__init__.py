@@ -22,8 +22,6 @@ Start with `main` below and with `commands/cluster.py`. Then read `serving/up.py
 `terminal/running.py`, which ends a command cleanly after a signal or a closed pipe.
 """
 
-from __future__ import annotations
-
 import atexit
 import gc
 import sys

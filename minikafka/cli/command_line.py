@@ -1,7 +1,5 @@
 """The root command. It loads only the module of `commands/` that declares the command to run."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from importlib import import_module

@@ -1,7 +1,5 @@
 """Combines the command line of `minikafka up` with the project file, and starts the cluster."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection, Mapping
 from contextlib import chdir

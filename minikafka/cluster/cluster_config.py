@@ -4,8 +4,6 @@ The configs of a cluster often come from the server.properties of one broker. So
 releases and plugins are allowed.
 """
 
-from __future__ import annotations
-
 import sys
 import warnings
 from collections.abc import Iterable, Mapping

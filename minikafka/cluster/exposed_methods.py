@@ -3,8 +3,6 @@
 They have the form of the values in `minikafka.faults`, from which routes and commands are derived.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec import structs

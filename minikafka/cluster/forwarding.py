@@ -4,10 +4,9 @@
 each signature is written once.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
+from annotationlib import Format
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from functools import wraps
@@ -98,7 +97,7 @@ def forward_with_broker_id[**P, T](method: Callable[Concatenate[Any, int, P], T]
             raise
 
     forwarded = _copy_method_metadata(method, forward)
-    signature = inspect.signature(method)
+    signature = inspect.signature(method, annotation_format=Format.STRING)
     parameters = [parameter for parameter in signature.parameters.values() if parameter.name != "broker"]
     vars(forwarded)["__signature__"] = signature.replace(parameters=parameters)
     return forwarded

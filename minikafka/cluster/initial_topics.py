@@ -1,7 +1,5 @@
 """The argument `topics` of a cluster and of the pytest marker: the topics that exist from the start."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, TypeAlias
 

@@ -1,7 +1,5 @@
 """One address in front of all brokers, which hands connections to them in turn."""
 
-from __future__ import annotations
-
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.nodes.node import Node
 

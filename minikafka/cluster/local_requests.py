@@ -1,7 +1,5 @@
 """Sends single requests to the brokers of this process, as objects."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from operator import itemgetter
 from typing import Any

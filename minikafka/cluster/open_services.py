@@ -1,7 +1,5 @@
 """The services of this process, for the waits, the end of a cluster and the reports of pytest."""
 
-from __future__ import annotations
-
 import atexit
 from collections import deque
 from collections.abc import Callable, Iterable

@@ -5,8 +5,6 @@ no broker is running. Nearest Kafka counterpart: the describe methods of
 org.apache.kafka.clients.admin.Admin.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias

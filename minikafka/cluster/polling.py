@@ -6,8 +6,6 @@ asynchronous waits. `PollThrottle` spaces the checks out, so that a wait does no
 work that it waits for.
 """
 
-from __future__ import annotations
-
 import inspect
 import math
 from collections.abc import Awaitable, Callable, Iterable

@@ -3,8 +3,6 @@
 `ReplicaLogs` keeps the logs that it has read from disks for as long as their files stay the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 from typing import NamedTuple, TypeAlias

@@ -4,8 +4,6 @@ A debugger calls it in any thread and at any moment, so the details must come fr
 from the brokers' event loop. They leave out configs and arguments, which can contain passwords.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 

@@ -5,8 +5,6 @@ Counterpart: kafka.server.KafkaRaftServer with process.roles=broker,controller f
 broker for an observer; controller.quorum.voters.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field

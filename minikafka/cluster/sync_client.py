@@ -1,7 +1,5 @@
 """`SyncClient`: `Client` for synchronous code."""
 
-from __future__ import annotations
-
 from minikafka.cluster.client.single_requests import Client
 from minikafka.cluster.client.values import encoding_in_caller
 from minikafka.cluster.forwarding import Blocking, as_blocking_method

@@ -9,8 +9,6 @@ its arguments when it is created, so sockets and the simulator refuse the same o
 docs/maintainers/maintaining.md explains how to add one. Faults of single requests are `FaultRule`s.
 """
 
-from __future__ import annotations
-
 # Lists of faults, as in help texts, have the order in which the classes are defined.
 # isort: off
 from minikafka.faults.effect import CLIENTS, Endpoint

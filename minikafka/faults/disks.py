@@ -1,7 +1,5 @@
 """Faults of simulated disks."""
 
-from __future__ import annotations
-
 import errno
 from typing import Any
 

@@ -4,8 +4,6 @@ Each `Fault` declares an `Effect`. Experiments derive their explanations from th
 can explain a fault that was added after them.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The base class of all faults, and the checks of their arguments."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, get_args
 
 from msgspec import Struct, structs

@@ -1,7 +1,5 @@
 """Moves of partition leaders and coordinators."""
 
-from __future__ import annotations
-
 from minikafka.faults.effect import Effect
 from minikafka.faults.fault import Fault
 

@@ -1,7 +1,5 @@
 """Faults of the links between brokers and clients."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any, ClassVar, Literal, TypeAlias
 

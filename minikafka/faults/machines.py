@@ -1,7 +1,5 @@
 """Faults of a broker's process or machine."""
 
-from __future__ import annotations
-
 from typing import Any, Literal, TypeAlias
 
 from msgspec import structs

@@ -1,7 +1,5 @@
 """Faults of the schema registry."""
 
-from __future__ import annotations
-
 from minikafka.faults.fault import Fault
 from minikafka.faults.wording import format_seconds
 

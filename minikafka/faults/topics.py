@@ -1,7 +1,5 @@
 """Changes of topics."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec import structs

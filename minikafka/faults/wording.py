@@ -1,7 +1,5 @@
 """Words for the descriptions of faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from minikafka.faults.effect import Endpoint

@@ -1,7 +1,5 @@
 """Chooses chart axes with round ticks, and formats numbers and durations."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

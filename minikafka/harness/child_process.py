@@ -1,7 +1,5 @@
 """A started command with its descendants and its output."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

@@ -4,8 +4,6 @@ Counterparts: `configure` and KafkaDockerWrapper of apache/kafka, `configure` of
 confluentinc/cp-kafka, `libkafka.sh` of bitnami/kafka.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The templates and files of `--input`, and the records that they stand for."""
 
-from __future__ import annotations
-
 import logging
 import os
 import re

@@ -5,8 +5,6 @@ array of several lines has one for each element. After the first line of other t
 The result does not depend on the pieces in which the input arrives.
 """
 
-from __future__ import annotations
-
 import codecs
 import json
 import re

@@ -3,8 +3,6 @@
 The result is one schema, as Avro's code generators build it, so every client can read it.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Sequence
 from contextlib import suppress

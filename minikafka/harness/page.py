@@ -3,8 +3,6 @@
 A user's text stays text, because each string that is not `Markup` is escaped.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from html import escape

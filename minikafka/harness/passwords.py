@@ -1,7 +1,5 @@
 """Keeps the passwords of a check or an experiment out of its verdict, reports and errors."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable
 from typing import Any

@@ -4,8 +4,6 @@ A text contains either plain values or whole records. Records are JSON objects, 
 `minikafka consume --format json`, `minikafka recover`, kcat and rpk, or written by hand.
 """
 
-from __future__ import annotations
-
 import base64
 import csv
 import json

@@ -1,7 +1,5 @@
 """Registers and reads schemas through the REST API of a registry."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

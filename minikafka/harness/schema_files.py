@@ -1,7 +1,5 @@
 """Registers the Avro, Protobuf and JSON Schema files that options name."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Templates for the keys, headers and values of input records."""
 
-from __future__ import annotations
-
 import re
 from hashlib import sha256
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Parses the TOML files of users, within limits that `tomllib` lacks."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Callable

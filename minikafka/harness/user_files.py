@@ -1,7 +1,5 @@
 """Reads the text files that options name, as editors and shells save them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from minikafka.core.base.text_files import NotUtf8, decode_text_file

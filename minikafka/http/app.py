@@ -10,8 +10,6 @@ The server reads them once into a table, so a request path never reaches the fil
 hold no data of the cluster and need no token.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Reads the offsets of all partitions, and returns those that have moved as events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple, TypeAlias

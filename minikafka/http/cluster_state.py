@@ -1,7 +1,5 @@
 """The content of the events `hello` and `state`: brokers, topics and network faults, without offsets."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ The newest metadata says which brokers these are, so a former coordinator that i
 A list names each coordinator that is down, paused or not ready, because its entries are missing.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta

@@ -3,8 +3,6 @@
 The route returns the result. `minikafka duplicates` computes the same one itself if a cluster has no HTTP API.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice

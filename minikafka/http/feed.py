@@ -7,8 +7,6 @@ whenever it has changed. The feed disconnects a listener that reads too slowly, 
 would grow without limit.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ A type is anything that msgspec knows, or `Blob`. `openapi.py` gets the JSON Sch
 types from msgspec, so the description and the validation cannot differ.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode
 from collections.abc import Iterator

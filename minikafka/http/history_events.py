@@ -1,7 +1,5 @@
 """Translates the cluster's history into the events of `/v1/events`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Any

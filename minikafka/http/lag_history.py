@@ -1,7 +1,5 @@
 """Samples the lag of each group, for the charts of the console."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Iterable, Mapping

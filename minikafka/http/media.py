@@ -4,8 +4,6 @@ Any invalid body raises `HttpError` and nothing else, for example one that is ne
 or has a number of a million digits.
 """
 
-from __future__ import annotations
-
 import base64
 import codecs
 import json

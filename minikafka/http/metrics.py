@@ -3,8 +3,6 @@
 `make docs` writes the table of metrics in docs/reference/routes.md from `METRICS`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

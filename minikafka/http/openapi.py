@@ -1,7 +1,5 @@
 """Makes the OpenAPI 3.1 document from the routes; msgspec writes the schemas of their types. Pure."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Reads a range of offsets forward or backward, and lets the brokers run between small steps."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from typing import Literal

@@ -4,8 +4,6 @@ Each sort of event has a limit of its own, so that the elections of a thousand p
 that caused them. A `dropped` event stands for the older events of a sort. It has the state that they have left.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from heapq import merge

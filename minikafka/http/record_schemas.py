@@ -4,8 +4,6 @@ The registry itself need not run. The work runs in a thread that pauses for each
 loop, because the brokers run in that loop.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import closing
 from functools import partial

@@ -1,7 +1,5 @@
 """Types of the routes that show the logs of a partition's replicas. All end offsets are exclusive."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal, TypeAlias
 
 from msgspec import Meta

@@ -3,8 +3,6 @@
 They are not in the cluster's history, because tests count its faults, and expect a rule there only once it has hit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any

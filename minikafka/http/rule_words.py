@@ -1,7 +1,5 @@
 """The words for a request fault, which the list of faults and the events share."""
 
-from __future__ import annotations
-
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.core.base.words import escape_control_characters
 

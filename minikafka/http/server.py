@@ -4,8 +4,6 @@ The first connection, or `preload`, imports aiohttp, because that takes longer t
 three brokers.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from importlib import import_module

@@ -4,8 +4,6 @@ A handler gets the body of a request as one of these types. It returns plain val
 type of its response. The OpenAPI document has the names of the classes without the suffix `Body`.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Literal, TypeAlias
 
 from msgspec import Meta, Struct, defstruct, field

@@ -1,7 +1,5 @@
 """Applies `write_rules` to the records of an HTTP request."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

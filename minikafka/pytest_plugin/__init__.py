@@ -18,8 +18,6 @@ Where to find the code
     the closing summary       closing_summary.py
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Generator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """`--kafka-bootstrap`: an existing cluster takes the place of the one that a fixture would start."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any, NoReturn

@@ -4,8 +4,6 @@ The first fixture that uses that cluster registers the section, so no other run 
 option pytest-xdist starts no workers, so one process sees all tests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Creates the cluster and the topics that a marker describes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any

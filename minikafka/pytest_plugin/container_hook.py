@@ -4,8 +4,6 @@ testcontainers reads its environment variables at import, and projects set them 
 So importing it any earlier would change how their other containers start.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack

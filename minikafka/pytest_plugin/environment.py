@@ -1,7 +1,5 @@
 """The setting `kafka_env`: starts the shared cluster, and exports its address in environment variables."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 import pytest

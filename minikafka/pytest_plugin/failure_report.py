@@ -1,7 +1,5 @@
 """Adds the state of a test's clusters and services to the report of its failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial

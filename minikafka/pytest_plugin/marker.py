@@ -1,7 +1,5 @@
 """Reads and validates the options of `pytest.mark.kafka`."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Iterable
 from typing import Any

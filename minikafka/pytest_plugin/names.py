@@ -5,8 +5,6 @@ name. It has no public way to withdraw an option, so this module uses the parser
 attributes. If a later pytest lacks one of them, only projects with such a name may be affected.
 """
 
-from __future__ import annotations
-
 from argparse import ArgumentTypeError
 from collections.abc import Callable
 from types import FunctionType, ModuleType

@@ -1,7 +1,5 @@
 """The plugin's command-line options, and its settings in the configuration file."""
 
-from __future__ import annotations
-
 from argparse import ArgumentTypeError
 from collections.abc import Callable
 from functools import partial

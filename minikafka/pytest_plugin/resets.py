@@ -1,7 +1,5 @@
 """Resets the cluster that the tests of a session share, after each test and after each wider fixture."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress

@@ -1,7 +1,5 @@
 """Chooses the seed of a fixture's cluster, so that a test gets the same placement in every run."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Mapping
 from typing import Any

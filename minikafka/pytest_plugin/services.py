@@ -1,7 +1,5 @@
 """Kills the services that a test has left open, and shows their output in the report of a failure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

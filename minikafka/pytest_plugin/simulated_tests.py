@@ -1,7 +1,5 @@
 """Runs a test made by `minikafka.sim.test` with the `--sim-*` options."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -4,8 +4,6 @@ A command reads the state and returns the records to write, with the response th
 are written. Counterpart: io.confluent.kafka.schemaregistry.storage.KafkaSchemaRegistry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """The errors that the registry reports, with the codes and texts that its clients expect."""
 
-from __future__ import annotations
-
 
 class RegistryError(Exception):
     """An error response.

@@ -1,7 +1,5 @@
 """The interface of a parsed schema of any type."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

@@ -6,8 +6,6 @@ the record has the byte 1 and the GUID of the schema.
 The JSON is in the default form of `record_encoding`, which encodes it as the same value again.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable
 from functools import cache

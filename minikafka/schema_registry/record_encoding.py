@@ -6,8 +6,6 @@ the JSON that the specification of Avro or Protobuf defines. docs/reference/sche
 A value that would change its meaning is refused, with the path of its field.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from functools import cache, partial

@@ -4,8 +4,6 @@ A record is refused before it reaches Python's recursion limit, because a garbag
 depth could not call the guard that keeps an application's finalizers out of the brokers' thread.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

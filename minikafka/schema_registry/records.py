@@ -3,8 +3,6 @@
 A later record replaces an earlier one with the same key. A record without a value deletes it.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from contextlib import suppress

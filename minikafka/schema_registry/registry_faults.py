@@ -1,7 +1,5 @@
 """The errors and delays that `fail_schema_registry` injects into requests."""
 
-from __future__ import annotations
-
 import math
 from contextlib import suppress
 from dataclasses import dataclass

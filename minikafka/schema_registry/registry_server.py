@@ -4,8 +4,6 @@ Handlers parse and compare schemas, which can take seconds. They run in a thread
 turn of the event loop, because the brokers run in that loop.
 """
 
-from __future__ import annotations
-
 import gc
 import hmac
 import threading

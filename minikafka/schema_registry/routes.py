@@ -4,8 +4,6 @@ They have the paths, parameters, responses and error codes of Confluent Schema R
 Counterparts: io.confluent.kafka.schemaregistry.rest.resources, ContextFilter, AliasFilter.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -7,8 +7,6 @@ Types refer to each other by name, so a small schema can have cycles, long chain
 many paths to one type. `collect_nested_incompatibilities` therefore visits each pair of types once, without recursion.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Parses the schemas of the registry with their references, and compares them by a compatibility level."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from hashlib import sha256

@@ -3,8 +3,6 @@
 Counterpart: io.confluent.kafka.schemaregistry.storage.KafkaStore.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import asynccontextmanager, nullcontext
 from itertools import cycle

@@ -3,8 +3,6 @@
 Counterpart: io.confluent.kafka.schemaregistry.storage.InMemoryCache.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Decodes keys and values with the schemas in a registry's state, for the searches of the console and of `trace`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import Any

@@ -4,8 +4,6 @@ A subject can belong to a context, which has schema ids of its own: `:.staging:o
 the subject `orders-value` in the context `.staging`. Other names are in the default context.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from typing import NamedTuple
 

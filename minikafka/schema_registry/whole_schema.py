@@ -3,8 +3,6 @@
 The texts come from the topic `_schemas`, or from the REST API of any registry.
 """
 
-from __future__ import annotations
-
 from base64 import b64decode
 from importlib import import_module
 from typing import Any, NamedTuple

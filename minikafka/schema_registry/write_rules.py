@@ -1,7 +1,5 @@
 """Finds the rules of a data contract with which Confluent's serializers would change a record."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -26,8 +26,6 @@ receives. Then read `engine/loop.py` and `rules/invariants.py`. The names below 
 each is imported on first use.
 """
 
-from __future__ import annotations
-
 from minikafka.unpatched.modules import hide_lazy_names
 lazy from minikafka.check.checking import check_application
 lazy from minikafka.check.judging.verdict import ApplicationFailed

@@ -1,7 +1,5 @@
 """Finds the lost records that a producer of a simulation had got an acknowledgement for."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

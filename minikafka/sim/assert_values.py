@@ -3,8 +3,6 @@
 A program that catches the `AssertionError` therefore sees the message that Python would give it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 
 _VALUES = "_minikafka_values"

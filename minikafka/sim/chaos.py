@@ -4,8 +4,6 @@ A kind takes the simulation and the random generator of its `chaos` call. Durati
 seconds. docs/reference/simulation.md lists all kinds.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Container
 from random import Random

@@ -3,11 +3,8 @@
 Each check gets the simulation and returns the first problem as text, or None.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import TypeAlias
 
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState, Record
@@ -19,7 +16,7 @@ from minikafka.sim.rules.subjects import Problem
 lazy from minikafka.sim.model.partition_model import PartitionModel
 lazy from minikafka.sim.simulation import Simulation
 
-UserCheck: TypeAlias = "Callable[[Simulation], str | None]"
+type UserCheck = Callable[[Simulation], str | None]
 
 
 def no_acked_lost(simulation: Simulation) -> str | None:

@@ -1,7 +1,5 @@
 """The text of a failed run: the error in one sentence, then the events that led to it."""
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Iterator
 from functools import partial

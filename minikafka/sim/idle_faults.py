@@ -1,7 +1,5 @@
 """Fails a scenario with a fault that never acted, for example because it has a misspelt topic or host."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 

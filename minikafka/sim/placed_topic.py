@@ -1,7 +1,5 @@
 """Creation of a topic whose replicas are on given brokers of a simulated cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from minikafka.cluster.internals import admin_of

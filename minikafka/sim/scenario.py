@@ -1,7 +1,5 @@
 """The run of one scenario with one seed in this process."""
 
-from __future__ import annotations
-
 import asyncio
 import platform
 import sys

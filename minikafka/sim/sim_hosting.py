@@ -1,7 +1,5 @@
 """Simulated hosts of brokers: broker i runs on host `b<i>`, with its own disk and network."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable
 from itertools import count

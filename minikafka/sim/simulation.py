@@ -4,8 +4,6 @@ The class is independent of pytest and of worker processes. `run` creates one in
 scenario.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import Callable, Coroutine, Hashable, Mapping, Sequence

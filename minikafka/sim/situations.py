@@ -1,7 +1,5 @@
 """`sim.sometimes`: situations that at least one run of a simulated test must reach."""
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import inspect

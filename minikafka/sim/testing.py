@@ -5,8 +5,6 @@ pytest collects it like any function. The plugin adds options such as `--sim-see
 
 # ruff: noqa: PT028 - `test` is our decorator, not a test
 
-from __future__ import annotations
-
 import inspect
 import sys
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Lets an application reach the cluster at the address in its code, such as `localhost:9092`."""
 
-from __future__ import annotations
-
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.addresses import parse_host_port
 from minikafka.sim.engine.hosts import Host

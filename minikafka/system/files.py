@@ -2,8 +2,6 @@
 
 # ruff: noqa: RET505 - the type checker skips the branch of another system only after `else`
 
-from __future__ import annotations
-
 import errno
 import sys
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Forked processes, on the systems that have them."""
 
-from __future__ import annotations
-
 import signal
 import socket
 import sys

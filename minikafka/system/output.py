@@ -1,7 +1,5 @@
 """Standard output, and pipes whose reader has gone."""
 
-from __future__ import annotations
-
 import errno
 import io
 import sys

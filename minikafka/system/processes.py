@@ -1,7 +1,5 @@
 """A process with its descendants."""
 
-from __future__ import annotations
-
 import io
 import marshal
 import signal

@@ -5,8 +5,6 @@ script. `without_docker.py` replaces the base class that calls Docker, `local_co
 in for the running container, and `container_settings.py` turns its settings into a cluster's.
 """
 
-from __future__ import annotations
-
 from importlib.util import find_spec
 
 try:

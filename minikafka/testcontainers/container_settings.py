@@ -1,7 +1,5 @@
 """Turns the image, variables and start script of a container into the settings of a broker."""
 
-from __future__ import annotations
-
 import logging
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Stands in for Docker's object of a running container: its ports, files and log."""
 
-from __future__ import annotations
-
 import io
 import posixpath
 import shutil

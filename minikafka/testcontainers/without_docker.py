@@ -1,7 +1,5 @@
 """A base class that takes the place of `DockerContainer` below the Kafka classes."""
 
-from __future__ import annotations
-
 import re
 from types import FunctionType
 from typing import Any, ClassVar, NoReturn, Self

@@ -4,8 +4,6 @@
 process. The submodule that defines the function keeps the original.
 """
 
-from __future__ import annotations
-
 from asyncio.base_events import BaseEventLoop, Server
 from asyncio.events import AbstractEventLoop, TimerHandle, _get_running_loop, get_running_loop
 from asyncio.exceptions import CancelledError, IncompleteReadError

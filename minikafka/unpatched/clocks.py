@@ -4,8 +4,6 @@ Mocks and freezegun replace attributes of the module `time`, so a second instanc
 time-machine replaces the C functions, which all instances share.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Keeps our threads and helper processes out of the reach of a debugger."""
 
-from __future__ import annotations
-
 import sys
 import threading
 from contextlib import AbstractContextManager, nullcontext

@@ -6,8 +6,6 @@ them among the globals of a module. It does not recognize the objects below. The
 module at once, before a test can fake anything.
 """
 
-from __future__ import annotations
-
 import io as _io
 import os as _os
 import pathlib

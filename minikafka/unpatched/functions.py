@@ -1,7 +1,5 @@
 """Copies functions of the standard library, so that they use our sockets and files."""
 
-from __future__ import annotations
-
 from types import FunctionType
 
 

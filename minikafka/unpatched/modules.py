@@ -8,8 +8,6 @@ The package installs one finder when it is imported, and later changes `sys.meta
 runs: a tool that has put its finder first for one test removes the first entry afterwards.
 """
 
-from __future__ import annotations
-
 import sys
 from _thread import _local
 from collections.abc import Iterator, Sequence

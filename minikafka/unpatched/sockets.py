@@ -4,8 +4,6 @@ Such tools change the module `socket` and the methods of its class. Nothing can 
 C from which that one derives.
 """
 
-from __future__ import annotations
-
 import _socket
 import socket as _replaceable
 from types import BuiltinFunctionType, SimpleNamespace

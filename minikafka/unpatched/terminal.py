@@ -1,7 +1,5 @@
 """The real standard error of the process, also while a test runner captures it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack, suppress
 

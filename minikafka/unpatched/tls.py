@@ -1,7 +1,5 @@
 """The real `ssl.SSLContext`, also while Mocket or truststore replaces it."""
 
-from __future__ import annotations
-
 import _ssl
 import ssl
 from typing import TYPE_CHECKING  # noqa: TID251 - mypy sees the originals

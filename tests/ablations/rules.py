@@ -9,8 +9,6 @@ A house test compares the ids with the table below: a rule without an ablation i
 needed.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ violates nothing up to then. One ablation of each rule is in `make long`; the ot
 those that only time shows, are run at night: `make nightly T=tests/ablations`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Starts the installed Chromium. `MINIKAFKA_CHROMIUM` names another one."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 `MINIKAFKA_CHROMIUM` names the browser, `MINIKAFKA_SHOTS` a folder for pictures of each state.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 from collections.abc import Callable, Iterator

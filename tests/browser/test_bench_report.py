@@ -1,7 +1,5 @@
 """The report of an experiment in a browser: what a person reads from it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import combinations
 from pathlib import Path

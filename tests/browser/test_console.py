@@ -1,7 +1,5 @@
 """The console of a running cluster: what is seen, and what a click does."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

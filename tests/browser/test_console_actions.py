@@ -1,7 +1,5 @@
 """Actions in the console: each acts once, on the target that it names, or says that it failed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The likely causes on the Cluster view."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import closing
 from typing import Any

@@ -1,7 +1,5 @@
 """Data in the console: search, schemas, offsets of groups, configs, ACLs and past events."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

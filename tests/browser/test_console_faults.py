@@ -1,7 +1,5 @@
 """Request faults, dedicated controllers and advice, and the gaps of the history."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,7 +1,5 @@
 """The Groups view tells all that `minikafka lost --group` does, for each kind of group."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The console's saved pictures, its lists of faults and requests, and its views with long names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path

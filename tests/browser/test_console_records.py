@@ -1,7 +1,5 @@
 """Records says what it leaves out, finds what it shows, and shows what it has found."""
 
-from __future__ import annotations
-
 import json
 import re
 import struct

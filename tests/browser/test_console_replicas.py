@@ -1,7 +1,5 @@
 """The page of a partition: its own controls play the stories, and what it draws equals the logs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The Records view: a search pages or follows, begins again when its topic changes, and hides nothing."""
 
-from __future__ import annotations
-
 import json
 import zlib
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The console with a hundred topics, and with a thousand partitions."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The console shows the cluster as it is: after a reload, a lost connection, and each kind of change."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

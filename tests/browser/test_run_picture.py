@@ -1,7 +1,5 @@
 """The picture of a run in a browser: lanes, a record's way, search, zoom and download."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Three seeds of the walk through the console. `make walk` runs new ones."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

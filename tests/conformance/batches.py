@@ -6,8 +6,6 @@ third hand. Knows the wire format only.
 Kafka counterpart: `DefaultRecordBatch` (magic 2, KIP-98), `LegacyRecord` (magic 0 and 1).
 """
 
-from __future__ import annotations
-
 import gzip
 import struct
 import zlib

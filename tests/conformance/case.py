@@ -6,8 +6,6 @@ normalised form under a label. The same script runs against both servers. Knows 
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import functools
 import hashlib
 import importlib

@@ -5,8 +5,6 @@ Knows the table in `divergences` and plain values; talks to nobody.
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

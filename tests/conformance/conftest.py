@@ -1,7 +1,5 @@
 """The two servers as fixtures, the chosen cases as tests, and the count at the end."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs a worker of Kafka Connect, with the connectors of `FileLines.java`."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

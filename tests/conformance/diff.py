@@ -5,8 +5,6 @@
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

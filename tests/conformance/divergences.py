@@ -6,8 +6,6 @@ the comparison; so does an entry that covers no difference any more.
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -3,8 +3,6 @@
 Kafka counterpart: the scripts in `bin/`, for example `kafka-topics.sh`.
 """
 
-from __future__ import annotations
-
 import base64
 import subprocess
 from pathlib import Path

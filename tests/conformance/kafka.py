@@ -7,8 +7,6 @@ ports. Knows nothing about minikafka: what it starts is only ever spoken to over
 Kafka counterpart: `kafka.Kafka` and `kafka.tools.StorageTool` (KIP-595, KIP-853).
 """
 
-from __future__ import annotations
-
 import argparse
 import base64
 import os

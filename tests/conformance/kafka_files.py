@@ -6,8 +6,6 @@ The archive has the directory twice: `running`, copied while the broker ran, and
 after it had shut down. `contents.json` lists what clients found.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -6,8 +6,6 @@ a file; with MINIKAFKA_CONFORMANCE_RECORDED=1 it is only started for what is not
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from contextlib import ExitStack

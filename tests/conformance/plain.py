@@ -8,8 +8,6 @@ path; where Kafka promises an order, the order is kept beside.
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import enum

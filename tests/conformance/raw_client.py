@@ -7,8 +7,6 @@ the other end, so that both servers of a comparison get exactly the same bytes.
 Kafka counterpart: none; `kafka.server.IntegrationTestUtils` is the nearest.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import datetime
 import functools

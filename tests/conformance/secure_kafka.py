@@ -1,7 +1,5 @@
 """Apache Kafka with a listener for each security protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

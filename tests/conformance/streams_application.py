@@ -1,7 +1,5 @@
 """Runs `WordCounter.java`, a Kafka Streams application, as a process."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 from types import TracebackType

@@ -3,8 +3,6 @@
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """`minikafka groups` and `topics` work on Apache Kafka, and agree with Kafka's own tools."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from itertools import product

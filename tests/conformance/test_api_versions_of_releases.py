@@ -1,7 +1,5 @@
 """Each emulated release lists the APIs, versions and features of the real broker."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Clients connect with each protocol and mechanism, and report the same errors as of Apache Kafka."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Callable, Iterator

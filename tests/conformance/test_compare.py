@@ -1,7 +1,5 @@
 """The comparison itself: a planted difference is found, and only what is listed passes."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from typing import Any
 

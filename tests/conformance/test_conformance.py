@@ -1,7 +1,5 @@
 """Every case at every version, asked of Apache Kafka and of minikafka."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.conformance.case import Case, all_cases

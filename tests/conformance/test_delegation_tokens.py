@@ -1,7 +1,5 @@
 """Delegation tokens: requests get the answers of Apache Kafka."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.conformance.kafka import missing_tools

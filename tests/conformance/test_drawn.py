@@ -1,7 +1,5 @@
 """Random request sequences, sent to both Apache Kafka and minikafka."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.conformance.drawn.running import running_pairs

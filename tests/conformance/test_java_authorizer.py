@@ -1,7 +1,5 @@
 """Kafka's own authorizer, asked for drawn ACLs and requests."""
 
-from __future__ import annotations
-
 import random
 import subprocess
 from pathlib import Path

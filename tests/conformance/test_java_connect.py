@@ -1,7 +1,5 @@
 """Kafka Connect against brokers of ours; its log must not complain where Kafka's does not."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

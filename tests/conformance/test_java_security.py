@@ -1,7 +1,5 @@
 """Kafka's tools create delegation tokens, and Java clients log in with them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

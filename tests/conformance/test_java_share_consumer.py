@@ -1,7 +1,5 @@
 """Java's KafkaShareConsumer of the release that we follow, against brokers of ours (KIP-932)."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack

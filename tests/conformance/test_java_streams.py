@@ -1,7 +1,5 @@
 """An unmodified Kafka Streams application against brokers of ours (KIP-447, KIP-1071)."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from pathlib import Path

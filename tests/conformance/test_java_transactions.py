@@ -3,8 +3,6 @@
 It is the one client here whose every transaction has an epoch of its own: transaction.version 2.
 """
 
-from __future__ import annotations
-
 import subprocess
 from collections import defaultdict
 from pathlib import Path

@@ -3,8 +3,6 @@
 The cluster has three nodes, because most of Kafka's races need replication.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections import Counter

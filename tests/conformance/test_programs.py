@@ -1,7 +1,5 @@
 """Drawing, storing and shortening programs; needs no server."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, cast
 

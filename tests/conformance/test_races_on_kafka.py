@@ -1,7 +1,5 @@
 """Apache Kafka has each race that `races=True` shows. Run this on an idle machine: load widens the races."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Apache Kafka reads the partition directories that a broker of minikafka writes."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Kafka's own command-line tools print the same for Apache Kafka and for minikafka."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

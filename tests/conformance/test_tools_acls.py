@@ -1,7 +1,5 @@
 """ACLs: Kafka's tool prints the same for Apache Kafka and for minikafka, and single requests get the same."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Kafka's tools for configs print the same for Apache Kafka and for minikafka."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

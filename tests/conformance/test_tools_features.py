@@ -1,7 +1,5 @@
 """Kafka's tool for features prints the same for Apache Kafka and for minikafka."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Apache Kafka forgets an uncommitted marker when it restarts, which the rule T6 must allow."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -3,8 +3,6 @@
 Counterpart: `kafka.Kafka` and `org.apache.zookeeper.server.ZooKeeperServerMain`.
 """
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import tempfile

@@ -1,7 +1,5 @@
 """Scenarios for the link between one client and broker 1. Each returns its outcome, and none knows its mode."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import time

@@ -1,7 +1,5 @@
 """The ways to run a cluster, behind one interface, and the intended differences between them."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import shutil

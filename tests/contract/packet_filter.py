@@ -1,7 +1,5 @@
 """A real link for one client: two network namespaces, a veth pair and a packet filter. It needs root on Linux."""
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import os

@@ -1,7 +1,5 @@
 """Fault scenarios with the outcome that Apache Kafka gives. None of them knows its mode."""
 
-from __future__ import annotations
-
 import asyncio
 
 from minikafka.broker.net.steady_time import SteadyTime

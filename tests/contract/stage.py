@@ -1,7 +1,5 @@
 """Prepares, breaks and observes the cluster of a scenario. It observes as a client does."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from functools import partial

@@ -4,8 +4,6 @@ Each change is followed by every reader, without a wait. The readers take turns 
 because one that waits for the brokers would help the later ones. `-s` prints the counts.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextlib import AsyncExitStack

@@ -1,7 +1,5 @@
 """Real clients behind one interface. Each method returns as soon as the client has the response."""
 
-from __future__ import annotations
-
 import aiokafka
 import aiokafka.admin
 import confluent_kafka

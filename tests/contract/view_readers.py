@@ -3,8 +3,6 @@
 A reader raises AssertionError or an error of the cluster if its answer is wrong.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from dataclasses import dataclass, field

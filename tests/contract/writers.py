@@ -1,7 +1,5 @@
 """Real producers that write numbers, and the harm that a real consumer then finds."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial

@@ -1,7 +1,5 @@
 """Records fault histories on Apache Kafka, and compares minikafka with them."""
 
-from __future__ import annotations
-
 import argparse
 import logging
 import sys

@@ -1,7 +1,5 @@
 """Compares a run with the runs of Apache Kafka. docs/maintainers/histories.md states the rule."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from statistics import median
 from typing import Literal, NamedTuple

@@ -1,7 +1,5 @@
 """The load of a history with confluent-kafka. load.py describes its arguments and its output."""
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Draws the history of a seed: a few steps, and then the repairs that are still due."""
 
-from __future__ import annotations
-
 import random
 
 from tests.histories.history import BROKERS, History, Step

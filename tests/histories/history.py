@@ -1,7 +1,5 @@
 """A fault history, what a system did in it, and the file that stores both."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Keeps only those runs of a history that had the cores to themselves."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable

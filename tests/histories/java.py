@@ -1,7 +1,5 @@
 """Builds the Java programs of this folder, and starts them with little processor time."""
 
-from __future__ import annotations
-
 import subprocess
 import tempfile
 from pathlib import Path

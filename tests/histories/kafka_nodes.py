@@ -1,7 +1,5 @@
 """The nodes of Apache Kafka for one history or scenario, and their faults."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import signal

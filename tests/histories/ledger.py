@@ -1,7 +1,5 @@
 """Counts what became of the records of a load."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Sequence

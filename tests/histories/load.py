@@ -10,8 +10,6 @@ none) and the producer's settings as NAME=VALUE. It prints lines such as "acknow
 Only aiokafka aborts transactions on purpose, and follows the steps "hold" and "release".
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import tempfile

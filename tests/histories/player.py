@@ -1,7 +1,5 @@
 """Plays a history on either system, on the same timetable."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from statistics import median

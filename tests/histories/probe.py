@@ -1,7 +1,5 @@
 """Prepares, changes and observes either system, through Kafka's protocol alone."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import defaultdict

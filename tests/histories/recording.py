@@ -1,7 +1,5 @@
 """Runs a history on Apache Kafka."""
 
-from __future__ import annotations
-
 import asyncio
 
 from tests.histories.generator import generate

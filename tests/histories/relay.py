@@ -1,7 +1,5 @@
 """Carries the traffic of the nodes of Apache Kafka, so that a history can cut or slow it."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import struct

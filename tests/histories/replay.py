@@ -1,7 +1,5 @@
 """Runs a history on minikafka, on sockets or in virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 

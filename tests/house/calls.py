@@ -1,7 +1,5 @@
 """Finds uses of clocks, random numbers and object addresses in a module."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Finds links, code blocks, paths and commands in the documents."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -5,8 +5,6 @@ are read from literals, calls and annotations of the same module; nothing is inf
 modules.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Every rule has a test that fails without the rule."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

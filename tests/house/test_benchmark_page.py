@@ -1,7 +1,5 @@
 """The tables of benchmarks/README.md come from the commands that it names."""
 
-from __future__ import annotations
-
 from benchmarks.page import PAGE, commands, with_results
 from benchmarks.report import markdown, table_of
 from tests.house.tree import ROOT

@@ -1,7 +1,5 @@
 """`tools/client_suites.py` names what is missing, chooses tests with a broker, and compares outcomes."""
 
-from __future__ import annotations
-
 import json
 from argparse import Namespace
 from collections.abc import Iterator

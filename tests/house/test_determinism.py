@@ -1,7 +1,5 @@
 """The core does not use clocks or random numbers, or depend on the order of a set."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

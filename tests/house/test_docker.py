@@ -1,7 +1,5 @@
 """The container files start what they promise; shown by running their commands without Docker."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Links, paths and names in the documents exist."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

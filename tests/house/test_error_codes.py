@@ -1,7 +1,5 @@
 """Our own error codes are Kafka's, number for number."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

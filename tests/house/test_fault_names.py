@@ -3,8 +3,6 @@
 Otherwise a new fault works in a file, but its pauses have no cause.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Each incident has a source, a lesson and a row in the index."""
 
-from __future__ import annotations
-
 import re
 
 from tools.incidents import FOLDER, read

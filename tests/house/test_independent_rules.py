@@ -5,8 +5,6 @@ listed here, so that a new one gets a review: if a bug in it could mislead the b
 in the same way, compute the value in `minikafka/sim/model/definitions.py` instead.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from pathlib import Path

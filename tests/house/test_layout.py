@@ -1,7 +1,5 @@
 """Few modules depend on each other, and large folders have a map."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

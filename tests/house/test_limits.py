@@ -4,8 +4,6 @@ A test that replaces one says nothing about the value that we ship, and can hide
 depends on the load of the machine. Use virtual time or a manual clock, or bring enough input.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The manual has each example once, and names options that exist."""
 
-from __future__ import annotations
-
 import ast
 import io
 import re

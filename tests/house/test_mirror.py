@@ -1,7 +1,5 @@
 """The folders of the unit tests, the simulated tests and the real-time tests are those of the package."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ A name that begins with an underscore is private. A module needs `__all__` only 
 or if it passes on names of other modules. The order of `__all__` is ruff's rule RUF022.
 """
 
-from __future__ import annotations
-
 import ast
 from functools import cache
 from pathlib import Path
@@ -77,11 +75,6 @@ def offered_names(tree: ast.Module) -> list[str] | None:
     return None
 
 
-def lazily_offered(tree: ast.Module) -> bool:
-    """Return True if the module imports names on first use (PEP 562)."""
-    return "__getattr__" in defined_names(tree)
-
-
 def wrong_names(root: Path) -> list[str]:
     """Return names in `__all__` that do not exist, and public names that it lacks."""
     complaints = []
@@ -93,7 +86,7 @@ def wrong_names(root: Path) -> list[str]:
         if offered is None:
             continue
         known = defined_names(tree) | imported_names(tree)
-        absent = set() if lazily_offered(tree) else set(offered) - known
+        absent = set(offered) - known
         complaints += [f"{where}: {name} is offered but not there" for name in sorted(absent)]
         complaints += [f"{where}: {name} is public but not offered" for name in sorted(public - set(offered))]
         if len(offered) != len(set(offered)):

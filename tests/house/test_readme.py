@@ -1,7 +1,5 @@
 """The names in the documents exist: folders, `make` targets, `minikafka` commands."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The reference pages have every public name and no other, and equal the docstrings."""
 
-from __future__ import annotations
-
 import inspect
 import re
 

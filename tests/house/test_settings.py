@@ -1,7 +1,5 @@
 """The settings in pyproject.toml give their reasons, and cover every folder."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 

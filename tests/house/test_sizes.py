@@ -1,7 +1,5 @@
 """Files and functions have a maximum length."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Only `minikafka/system/` asks which system runs it."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

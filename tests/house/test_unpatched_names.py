@@ -1,7 +1,5 @@
 """The code of the brokers uses no name of the standard library that tests replace."""
 
-from __future__ import annotations
-
 import ast
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """No file names a path that exists only on one machine."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

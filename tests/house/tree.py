@@ -4,8 +4,6 @@ A rule is a function that takes the root of a tree and returns complaints, one l
 the same function checks the project and a tree with a planted violation.
 """
 
-from __future__ import annotations
-
 import ast
 import gc
 import os

@@ -1,7 +1,5 @@
 """A real client for the tests of the image: `client.py SERVERS write FIRST END`, or `client.py SERVERS read`."""
 
-from __future__ import annotations
-
 import sys
 
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition

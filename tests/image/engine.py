@@ -1,7 +1,5 @@
 """What the tests of the image need from a container engine, and how Docker and Podman provide it."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -5,8 +5,6 @@ variables and command. It has no cgroup and no seccomp filter. A private network
 the machine, `socat` for published ports, and a shared hosts file for the engine's DNS.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

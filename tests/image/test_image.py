@@ -1,7 +1,5 @@
 """The commands of docker/README.md do what the page says, in the image that they build."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

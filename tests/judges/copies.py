@@ -6,8 +6,6 @@ copy begins. The records of some copies are days old, as in a dump that is repla
     python -m tests.judges copies 0 200 --jobs 6
 """
 
-from __future__ import annotations
-
 import argparse
 import signal
 import subprocess

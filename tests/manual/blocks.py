@@ -17,8 +17,6 @@ blocks that use a library in `OPTIONAL` that is not installed.
 If a block cannot run in the gate, its first line gives the reason: ```` ```sh not run: needs Docker ````.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

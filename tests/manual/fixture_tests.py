@@ -1,7 +1,5 @@
 """Runs the tests that the manual prints, and the recipes, with further options of pytest."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

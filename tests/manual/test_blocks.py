@@ -1,7 +1,5 @@
 """Every code block of the manual runs as it is printed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The tests of the manual and the recipes pass with `--kafka-races`, so a reader who copies one copies no race."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Runs cells of the reliability matrix on Apache Kafka, and adds their outcomes to the stored ones."""
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

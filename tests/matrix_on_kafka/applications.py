@@ -1,7 +1,5 @@
 """Stages the tables of transactions and consumers on Apache Kafka, with the matrix's own clients."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import signal

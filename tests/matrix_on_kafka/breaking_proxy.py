@@ -1,7 +1,5 @@
 """Stands between the clients and one broker, and breaks their connections after a write."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

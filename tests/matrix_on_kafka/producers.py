@@ -1,7 +1,5 @@
 """Stages the table of producers on Apache Kafka, with the Java producer and all rows at once."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

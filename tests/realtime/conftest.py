@@ -1,7 +1,5 @@
 """One cluster of three brokers per file, or the one that MINIKAFKA_TEST_BOOTSTRAP names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Decides whether a difference from the latest release is intended: `breaks.toml` must have a row for it."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

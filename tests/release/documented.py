@@ -1,7 +1,5 @@
 """Decides which names, keys and columns the user's manual shows."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from pathlib import Path

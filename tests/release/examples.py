@@ -1,7 +1,5 @@
 """Extracts the Python examples from the manual of a release, stores them, and runs them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Sequence

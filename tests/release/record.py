@@ -5,8 +5,6 @@ python -m tests.release.record VERSION COMMIT
 The command replaces `latest/`, empties `breaks.toml`, and writes the archives of stored data that the release lacks.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re

@@ -1,7 +1,5 @@
 """Finds the recording of the latest release, the stored data of every release, and the code of a release."""
 
-from __future__ import annotations
-
 import io
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Runs probes and examples in a process of their own, on the current code or on a release."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

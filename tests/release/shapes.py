@@ -5,8 +5,6 @@ names the types at that path: `{"$.rows[].lost": "number"}`. Any other fact must
 `{"exit code": 1, "column 2": "lost"}`.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence

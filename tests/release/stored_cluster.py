@@ -3,8 +3,6 @@
 python -m tests.release.stored_cluster FILE.tar.xz     write one with the installed package
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tarfile

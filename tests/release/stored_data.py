@@ -3,8 +3,6 @@
 python -m tests.release.stored_data FILE.tar.xz     write one with the installed package
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

@@ -3,8 +3,6 @@
 python -m tests.release.stored_protection FILE.tar.xz     write them with the installed package
 """
 
-from __future__ import annotations
-
 import sys
 import tarfile
 import tempfile

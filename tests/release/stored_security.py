@@ -3,8 +3,6 @@
 python -m tests.release.stored_security FILE.tar.xz     write one with the package in this folder
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import signal

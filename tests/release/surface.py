@@ -6,8 +6,6 @@ Each line is `NAME has MEMBERS` or `NAME takes PARAMETERS`, continued on indente
 Parameters are written `required`, `optional=`, `*keyword_only` and `*optional_keyword_only=`.
 """
 
-from __future__ import annotations
-
 import enum
 import importlib
 import inspect

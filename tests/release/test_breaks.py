@@ -1,7 +1,5 @@
 """Each intended difference from the latest release has a row, and each row has an entry in the changelog."""
 
-from __future__ import annotations
-
 import tomllib
 
 import pytest

@@ -1,7 +1,5 @@
 """The Python examples in the manual of the latest release work with the current code."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

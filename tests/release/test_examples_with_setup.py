@@ -1,7 +1,5 @@
 """The examples that the latest release records as `not run` work once they get what their page provides."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 from pathlib import Path

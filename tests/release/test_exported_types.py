@@ -1,7 +1,5 @@
 """Each documented type can be imported from the package."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 

@@ -4,8 +4,6 @@ Each test has an empty virtual environment and the examples that its page uses. 
 index.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

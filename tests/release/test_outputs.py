@@ -1,7 +1,5 @@
 """Each output that a program may parse has the shape that the manual of the latest release shows."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

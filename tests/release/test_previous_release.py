@@ -3,8 +3,6 @@
 A list of names cannot show that. The same target also runs the judge of programs beside a cluster.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The comparison of shapes finds what breaks a program, and ignores what differs between runs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A cluster with `data` opens the folders of earlier releases, and those of the current code."""
 
-from __future__ import annotations
-
 import json
 import tarfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Brokers open the data directories of earlier releases."""
 
-from __future__ import annotations
-
 import json
 import tarfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A folder that an earlier release has protected stays protected."""
 
-from __future__ import annotations
-
 import tarfile
 from pathlib import Path
 

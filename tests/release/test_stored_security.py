@@ -1,7 +1,5 @@
 """Brokers open the users, ACLs and quotas of earlier releases."""
 
-from __future__ import annotations
-
 import json
 import tarfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Programs, scripts and HTTP clients that follow the manual of the latest release work with the current version."""
 
-from __future__ import annotations
-
 import inspect
 
 import pytest

@@ -1,7 +1,5 @@
 """A suite that does not clean up after itself passes in any order."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

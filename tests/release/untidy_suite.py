@@ -3,8 +3,6 @@
 It leaves clients open and threads running, and requests fixtures of every scope by name.
 """
 
-from __future__ import annotations
-
 import queue
 import threading
 

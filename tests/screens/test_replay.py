@@ -1,7 +1,5 @@
 """The commands that `minikafka lost` advises, typed as they are printed."""
 
-from __future__ import annotations
-
 import json
 
 from tests.support.screens import Terminal

@@ -8,8 +8,6 @@ The commands are partition, append, fetch and status, as in `ReplicationMachine`
     rejoin b1             the leader adds it to the ISR
 """
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from msgspec import structs

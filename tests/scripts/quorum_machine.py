@@ -11,8 +11,6 @@ In the output, `e2` is epoch 2, `log=1,1,2` has the epoch of each record, and `h
 watermark. `QuorumNet` checks the safety rules after every step.
 """
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 from minikafka.core.quorum.effects import Effect, SendBeginEpoch, SendVote

@@ -4,8 +4,6 @@ Commands: partition, append, fetch, tick, isr, elect, status. `fetch` is a whole
 leader reads for the follower, and what that does to the follower's log.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.replication.follower import PartitionFollower

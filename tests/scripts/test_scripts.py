@@ -1,7 +1,5 @@
 """The state machines produce the output that the golden scripts record."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ Commands: coordinator, init, add, verify, end, complete, tick, failover. A decis
 committed, at once; `init`, `add` and `end` with `holds` leave it uncommitted until `commit`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

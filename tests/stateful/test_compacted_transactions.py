@@ -4,8 +4,6 @@ The model lists each value and whether it was committed. Like a real client, the
 aborted transactions and skips their records until it reaches the abort marker.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from hypothesis import settings

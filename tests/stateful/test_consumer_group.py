@@ -5,8 +5,6 @@ acknowledges the revocation in a heartbeat. It owns nothing after it is fenced o
 expires (NoDoubleClientAssignment).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from hypothesis import strategies as st

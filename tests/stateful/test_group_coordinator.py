@@ -3,8 +3,6 @@
 The model holds the last accepted commit, and the leader and assignments of each generation.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The partition log against the most naive log that could be right: a list of records."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from hypothesis import strategies as st

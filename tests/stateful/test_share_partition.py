@@ -1,7 +1,5 @@
 """A share-partition against a table of single records: members, locks, failed writes, failovers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from hypothesis import strategies as st

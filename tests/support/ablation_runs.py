@@ -1,7 +1,5 @@
 """Runs trials with and without a planted bug, in a worker process."""
 
-from __future__ import annotations
-
 import json
 from collections import deque
 from collections.abc import Iterator

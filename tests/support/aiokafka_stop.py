@@ -1,7 +1,5 @@
 """Stops an aiokafka consumer, also while a broker is down."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

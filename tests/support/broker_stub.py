@@ -4,8 +4,6 @@ A decision of the controller is committed and applied at once. Requests and answ
 the wire codec, so that fields that a version lacks are lost as in a real connection.
 """
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from collections.abc import Callable, Coroutine, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Builds batches, configs and logs for tests, with defaults for everything else."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Sequence
 from typing import Any

@@ -7,8 +7,6 @@ Each prints what it has observed. The judge is the same program without a cluste
 The file imports only public names, so `PYTHONPATH` can select another release.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sqlite3

@@ -4,8 +4,6 @@
 """
 
 # ruff: noqa: E402 - gevent and eventlet patch before the other imports
-from __future__ import annotations
-
 import os
 
 ENVIRONMENT = os.environ["ENVIRONMENT"]

@@ -1,7 +1,5 @@
 """Quick stand-ins for the simulated runs of `minikafka check`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

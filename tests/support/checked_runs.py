@@ -1,7 +1,5 @@
 """Runs of several applications in one job, because the start of a job takes longer than a run."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Finds the declarations of minikafka's commands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import click

@@ -1,7 +1,5 @@
 """Sends the requests of consumer-protocol members to a broker, in any version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.support.broker_stub import BrokerStub

@@ -1,7 +1,5 @@
 """Applications that turn orders into invoices without a mistake: the cures of `faulty_apps`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Any

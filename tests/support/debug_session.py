@@ -1,7 +1,5 @@
 """Drives the real debugpy through the Debug Adapter Protocol, as VS Code does."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -3,8 +3,6 @@
 Names, users and addresses come from small pools, so that many ACLs apply to a request.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from ipaddress import ip_address, ip_network

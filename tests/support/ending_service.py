@@ -4,8 +4,6 @@ Run it with a kind from `KINDS`, the bootstrap servers, a group id, which may be
 It closes its consumer and exits when its standard input ends.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Results of an experiment with known figures, for the tests of the report."""
 
-from __future__ import annotations
-
 from itertools import product
 
 from minikafka.bench.comparison import compare_rows, describe_method, summarize_row

@@ -5,8 +5,6 @@ coordinator is broker 1, and that of the transactions is broker 2. The voters ar
 so the controller also has one of these roles, unless it is a dedicated one.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from tests.support.experiment_files import toml

@@ -4,8 +4,6 @@
 What needs a look inside a broker is skipped there by name.
 """
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -1,7 +1,5 @@
 """Applications that turn orders into invoices, each with a well-known mistake."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from typing import Any

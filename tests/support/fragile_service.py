@@ -1,7 +1,5 @@
 """Posts each order with confluent-kafka. The argument names what it does in a burst or after a fault."""
 
-from __future__ import annotations
-
 import os
 import random
 import sqlite3

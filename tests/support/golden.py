@@ -5,8 +5,6 @@ A file is one scenario. Blocks are set apart by empty lines; a block has comment
 the difference is reviewed like code.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

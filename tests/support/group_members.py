@@ -3,8 +3,6 @@
 All have the same methods: owned partitions, records read, commit, leave, die.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable

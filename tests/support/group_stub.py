@@ -1,7 +1,5 @@
 """A broker that coordinates every group, and requests of consumers in any version."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A cluster with its HTTP API, and a client that sends one request at a time."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A small log directory that Apache Kafka 4.4.0 wrote; `tests/conformance/kafka_files.py` makes it."""
 
-from __future__ import annotations
-
 import json
 import os
 import tarfile

@@ -3,8 +3,6 @@
 Its consumers have their default settings, so they start at the end of the log.
 """
 
-from __future__ import annotations
-
 __all__ = ["LATE_READERS"]
 
 LATE_READERS = """

@@ -1,7 +1,5 @@
 """Writes small aiokafka services, each with the usual use of one library, and checks them in a simulation."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -3,8 +3,6 @@
 The rest can come from an earlier test: from a client that still runs, or from a task that is collected late.
 """
 
-from __future__ import annotations
-
 import logging
 
 import pytest

@@ -1,7 +1,5 @@
 """Two machines for the steps of `lookup_model`: a quick one without processes, and one with real ones."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -4,8 +4,6 @@ The model knows which clusters run and where each was started, and states the ru
 docs/reference/local-cluster.md. It shares no code with the lookup. A machine from `lookup_machines` carries the steps out.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ Has the calls that channels, links, fetchers and the purgatory use, and no I/O. 
 in `advance`, together with `clock`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import deque

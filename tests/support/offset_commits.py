@@ -1,7 +1,5 @@
 """Commits an offset without a client library."""
 
-from __future__ import annotations
-
 from minikafka import Cluster
 from tests.support.patience import PATIENCE_S
 

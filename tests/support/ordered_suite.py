@@ -4,8 +4,6 @@ Its package, module and class fixtures are automatic. A test requests session fi
 name, so they begin while narrower ones are active. Each test ends with changes that no other test may see.
 """
 
-from __future__ import annotations
-
 import random
 
 CHANGES = ("topic", "records", "rule", "link", "login", "callback", "registry", "config", "commit", "frozen", "crash")

@@ -1,7 +1,5 @@
 """Waiting for threads and processes that a test does not control."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

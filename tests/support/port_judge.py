@@ -7,8 +7,6 @@ credentials. It writes to whatever it finds, so it runs only in a network namesp
 it refuses to run in NAMESPACE, which is the test's own.
 """
 
-from __future__ import annotations
-
 import base64
 import http.client
 import json

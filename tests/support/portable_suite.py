@@ -1,7 +1,5 @@
 """A test module that passes on minikafka and on any other Kafka cluster, as text."""
 
-from __future__ import annotations
-
 __all__ = ["PORTABLE"]
 
 PORTABLE = """

@@ -3,8 +3,6 @@
 For tests of resource leaks. Sockets and memory need /proc, and their tests are skipped without it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gc

@@ -1,7 +1,5 @@
 """Brokers in processes of their own, which end with the test at the latest."""
 
-from __future__ import annotations
-
 import atexit
 import signal
 import socket

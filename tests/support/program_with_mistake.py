@@ -1,7 +1,5 @@
 """Turns orders into invoices with confluent-kafka; the argument names its mistake."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Runs commands in the directory of a project, as a user with a detached cluster does."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

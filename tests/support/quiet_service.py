@@ -1,7 +1,5 @@
 """Stores orders in SQLite and prints nothing, so only its behaviour shows what it does about a locked database."""
 
-from __future__ import annotations
-
 import os
 import sqlite3
 import sys

@@ -3,8 +3,6 @@
 Milliseconds for a schedule of hundreds of steps, where a trial of a whole cluster takes a second.
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 import re

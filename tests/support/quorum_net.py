@@ -4,8 +4,6 @@ No sockets and no loop: time moves when the test says so. What must hold of a qu
 after every step: election safety, log matching, leader completeness, durable commits.
 """
 
-from __future__ import annotations
-
 import random
 import uuid
 from collections.abc import Callable, Iterable

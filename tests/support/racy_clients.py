@@ -4,8 +4,6 @@ Each function gets a client and a new name, and returns True if it has found wha
 All clients have their default settings and client ids.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from contextlib import ExitStack, suppress

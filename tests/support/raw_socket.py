@@ -4,8 +4,6 @@ Builds on the raw client of the conformance tests, so that good requests are enc
 Knows the protocol and an address; nothing of the brokers behind it.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 from types import TracebackType

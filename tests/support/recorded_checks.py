@@ -4,8 +4,6 @@
 from the source of each program, and are never recorded.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import sys

@@ -3,8 +3,6 @@
 python relay_app.py CLIENT SERVERS RESET [NAME=VALUE ...]
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import threading

@@ -4,8 +4,6 @@ Only the controller and the sockets are missing: the test writes the metadata re
 when each broker applies them, and runs the loop.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable
 from typing import Any, cast

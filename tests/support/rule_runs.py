@@ -1,7 +1,5 @@
 """Runs scenarios on one topic `t`, to see which rule they violate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from typing import Any
 

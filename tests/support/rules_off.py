@@ -1,7 +1,5 @@
 """Disables single invariants, to show that a test of an invariant fails without it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Runs `minikafka up` in a process of its own, as a user does."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -8,8 +8,6 @@ breaks depends on the lengths of paths and ports. So each terminal has a folder 
 fixed length, and a network of its own, in which the default ports are free.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """A service whose argument names the way in which it handles an order. Most ways are wrong."""
 
-from __future__ import annotations
-
 import json
 import os
 import sqlite3

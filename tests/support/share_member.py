@@ -1,7 +1,5 @@
 """A member of a share group that sends raw requests. It also works in virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """A broker with share groups, and requests of their members in any version."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from typing import Any

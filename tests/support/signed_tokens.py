@@ -1,7 +1,5 @@
 """An OAuth provider for tests: its keys, and the tokens that it signs."""
 
-from __future__ import annotations
-
 import json
 import time
 

@@ -1,7 +1,5 @@
 """Simulated tests for tests of the runner; pytest does not collect them."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 

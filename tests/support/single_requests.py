@@ -1,7 +1,5 @@
 """Sends single requests to minikafka or to any release of Apache Kafka, without retries."""
 
-from __future__ import annotations
-
 import time
 
 from minikafka.cluster.client.admin_client import AdminClient

@@ -1,7 +1,5 @@
 """A member of a streams group that sends raw requests. It also works in virtual time."""
 
-from __future__ import annotations
-
 import uuid
 from random import Random
 from typing import Any

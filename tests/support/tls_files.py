@@ -1,7 +1,5 @@
 """Certificates for tests of TLS, made by an authority of the test."""
 
-from __future__ import annotations
-
 import time
 from datetime import timedelta
 from pathlib import Path

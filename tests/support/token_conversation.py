@@ -3,8 +3,6 @@
 Knows the protocol and an address, so that both brokers get the same requests.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import struct

@@ -1,7 +1,5 @@
 """Applications that lose results only because of the settings of the topic that they create."""
 
-from __future__ import annotations
-
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
 from tests.support.correct_apps import commits_after

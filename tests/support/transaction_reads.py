@@ -1,7 +1,5 @@
 """Writes an aborted and a committed transaction with each of three clients, and reads them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass

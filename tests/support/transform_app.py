@@ -6,8 +6,6 @@ A record goes into the partition it came from. The group has committed an offset
 before. Ends with code 3 where a client cannot go on: whoever runs it starts it again.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from typing import Any

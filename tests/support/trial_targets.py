@@ -1,7 +1,5 @@
 """Quick jobs for tests of the runner: some work, others fail in a particular way."""
 
-from __future__ import annotations
-
 import os
 import random
 import signal

@@ -1,7 +1,5 @@
 """A leader restarts while the marker of a transaction is in its log, but not committed."""
 
-from __future__ import annotations
-
 import asyncio
 
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic

@@ -5,8 +5,6 @@ itself, and calls the `AsyncCluster` that the command has built. It reads one JS
 `[name, arguments]` from each line, and answers with a line: `null`, or the text of a timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import json

@@ -1,7 +1,5 @@
 """Runs pytest or a program in a process of its own, as a user's project does."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """How much work a computation is, whatever else the machine does meanwhile."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from itertools import pairwise

@@ -4,8 +4,6 @@ Shared by the tests of every client. Knows Kafka's record batch format and the c
 public face; nothing of any client.
 """
 
-from __future__ import annotations
-
 import struct
 from functools import partial
 from typing import Final

@@ -1,7 +1,5 @@
 """Five clients that write one record, and the errors that they report to an application."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import json

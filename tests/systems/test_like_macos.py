@@ -1,7 +1,5 @@
 """The known differences of macOS. On Linux, `like_macos/sitecustomize.py` imitates them."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """What a user does first, in processes of their own and without any name of one system."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

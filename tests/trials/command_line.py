@@ -1,7 +1,5 @@
 """The options of `python -m tests.trials one` and `sweep`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

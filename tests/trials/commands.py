@@ -1,7 +1,5 @@
 """Runs the seeds of `one` and `sweep`, and prints their verdicts."""
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

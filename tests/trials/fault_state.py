@@ -1,7 +1,5 @@
 """What the faults and the clients of one trial know about the faults in progress."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from weakref import WeakKeyDictionary
 

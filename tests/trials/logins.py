@@ -1,7 +1,5 @@
 """SASL authentication of a trial's clients, with OAuth tokens that last a few seconds."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Runs simulations with a planted bug."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Profiles of trials: the ranges from which a seed draws faults, clients and the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from random import Random

@@ -7,8 +7,6 @@ A broker keeps such a hole until a user deletes the damaged bytes. The model dec
 copy exists, so a broker that overlooks one breaks L12.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Sequence

@@ -3,8 +3,6 @@
 `python -m tests.trials one --write` writes such tests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 # Import before the run, which replaces clocks and random numbers only in loaded modules.

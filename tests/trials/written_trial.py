@@ -1,7 +1,5 @@
 """A trial as a written test, and the edits that simplify the test."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterable, Mapping
 from contextlib import closing

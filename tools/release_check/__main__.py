@@ -1,7 +1,5 @@
 """Runs the checks of a release that have not passed since the package last changed, and records their results."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """The record of the release check, which is kept in git: the last result of each step."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

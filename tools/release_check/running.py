@@ -1,7 +1,5 @@
 """Runs the steps that have not passed since the package last changed."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The steps of the release check: one for each target beside the gate, and for each measurement."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from typing import Literal, NamedTuple

@@ -4,8 +4,6 @@ A file may use Kafka's names, such as `linger.ms`, or those of the library, such
 Only a library that is used gets imported.
 """
 
-from __future__ import annotations
-
 import inspect
 import zlib
 from collections.abc import Collection

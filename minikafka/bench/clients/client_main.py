@@ -5,8 +5,6 @@ of the event loop is the same in all processes of a machine. The end of stdin en
 Each line of stdout is a list of events.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

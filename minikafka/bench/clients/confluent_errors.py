@@ -1,7 +1,5 @@
 """Makes the errors of confluent-kafka catchable as exceptions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

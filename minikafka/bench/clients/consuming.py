@@ -1,7 +1,5 @@
 """A member of a consumer group: it polls, processes, writes its results and commits."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

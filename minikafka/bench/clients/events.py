@@ -1,7 +1,5 @@
 """What a client of an experiment reports, and how the run controls it."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Starts and ends the clients of a run: as processes, or as hosts of a simulation."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import sys

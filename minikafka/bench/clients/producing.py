@@ -4,8 +4,6 @@ The schedule does not wait for responses, so a stall of the cluster delays no la
 planned time.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections import deque

@@ -1,7 +1,5 @@
 """The consumers of the three libraries behind one interface."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """The values of a producer's records."""
 
-from __future__ import annotations
-
 import random
 from binascii import hexlify
 from collections.abc import Callable

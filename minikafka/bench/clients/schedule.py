@@ -1,7 +1,5 @@
 """The planned time and the partition of each record of a producer. Pure."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 

@@ -1,7 +1,5 @@
 """The producers of the three libraries behind one interface."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Callable, Sequence

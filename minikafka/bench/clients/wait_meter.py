@@ -1,7 +1,5 @@
 """Measures how long a client waits for its commits or for room in its queue."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Finds the files of the built-in experiments."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

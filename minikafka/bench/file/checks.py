@@ -1,7 +1,5 @@
 """Checks what the types of a file's values do not show, and fills in names and defaults."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Checks the `config` of all clients together, so that one refusal is enough for settings that were pasted."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import get_args
 

@@ -1,7 +1,5 @@
 """Checks the configs of brokers and topics: those of the start, and those that a run changes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

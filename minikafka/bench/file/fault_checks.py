@@ -1,7 +1,5 @@
 """Checks the entries of `[[faults]]`, and puts their arguments into one form."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads a file, applies `--set`, and makes a checked `Experiment` for each row of the sweep."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress

@@ -1,7 +1,5 @@
 """Turns the tables of a file into an `Experiment`, and names the line of a wrong value."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from bisect import bisect_left

@@ -1,7 +1,5 @@
 """All tables of the matrix, the cells that a name selects, and their runs in worker processes."""
 
-from __future__ import annotations
-
 import json
 import logging
 from collections.abc import Sequence

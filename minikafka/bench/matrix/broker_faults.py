@@ -5,8 +5,6 @@ remains, so the cell can check whether the topic accepts records. The cell then 
 everything, except brokers that are permanently gone.
 """
 
-from __future__ import annotations
-
 from asyncio import sleep
 
 from minikafka.bench.matrix.producer_cell import (

@@ -1,7 +1,5 @@
 """Runs a cell of the consumers' table: orders come in, and each must have one invoice."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Sequence

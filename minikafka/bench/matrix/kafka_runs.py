@@ -1,7 +1,5 @@
 """Reads what Apache Kafka showed in the cells of the matrix that can be staged on it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from functools import cache

@@ -1,7 +1,5 @@
 """Writes the results of the matrix as a page of the manual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from minikafka.bench.matrix.results import CellResult, format_confirmation, format_outcomes_with_first_seed

@@ -1,7 +1,5 @@
 """The rows of the producer's table, and the run in which a row's producer meets a fault."""
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 

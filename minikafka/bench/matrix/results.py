@@ -1,7 +1,5 @@
 """Collects the runs of cells, and compares them with the outcomes of Kafka's rules."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

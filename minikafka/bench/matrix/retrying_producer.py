@@ -12,8 +12,6 @@ How it differs from sending each batch once
         continues with the next epoch and sequence number 0 (KIP-360).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict, deque
 from collections.abc import Callable

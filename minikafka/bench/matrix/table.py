@@ -1,7 +1,5 @@
 """Tables of the matrix, and the outcomes that their cells must, may and must not have."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Runs a cell of the transactions' table: does a consumer ever see a part of a transaction?"""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Draws the results of an experiment as SVG documents."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.bench.comparison import summarize_figure

@@ -1,7 +1,5 @@
 """Draws each figure of a sweep against the swept number: the median of a row's runs, and their range."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Names the rows and the columns of a sweep, and fits text into a drawing."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from unicodedata import east_asian_width
 

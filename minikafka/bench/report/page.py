@@ -1,7 +1,5 @@
 """Writes the results of an experiment as one HTML page, without scripts and other files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial
 

@@ -4,8 +4,6 @@ The table has the numbers, and gets a further column for each harm that the file
 need no number, and the rows that have the same cause share one statement.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple

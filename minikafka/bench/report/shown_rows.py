@@ -1,7 +1,5 @@
 """Condenses the runs of each row into the one entry that the terminal and the report show. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Draws one row of an experiment over time: faults, harms, throughput, pauses, leaders, lag."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The requests with which a run prepares any Kafka cluster, and moves its leaders."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Mapping, Sequence

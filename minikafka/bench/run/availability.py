@@ -1,7 +1,5 @@
 """Finds out what kept the leader of a partition from serving at a time. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 

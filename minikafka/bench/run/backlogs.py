@@ -1,7 +1,5 @@
 """Finds the times in which a producer or a group could not keep up with its records. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import accumulate, groupby, pairwise
 from statistics import fmean

@@ -1,7 +1,5 @@
 """Finds the brokers that words such as "leader of orders-0" mean at this moment."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from random import Random
 

@@ -1,7 +1,5 @@
 """Repeats a request on each broker separately, so that a silent broker delays no other."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import AbstractAsyncContextManager, suppress

@@ -4,8 +4,6 @@ A cause is named only if exactly one kind of observed event can explain the outc
 only if it excludes every such event of the run.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Keeps the times in which a client's own errors or steps held up its work. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 

@@ -4,8 +4,6 @@ A client also waits for its commits or its queue if the cluster cannot serve it 
 settings would not help then, so such waits do not count.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
 from typing import TypeAlias

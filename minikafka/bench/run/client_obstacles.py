@@ -1,7 +1,5 @@
 """The states that hold up a client whichever partition it uses: its own, and faults of its requests. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import accumulate

@@ -4,8 +4,6 @@ It asks all brokers in turn, often after a fault and seldom at other times. A ch
 first broker that shows it, because any of them may be behind a cut link or have stale metadata.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapping, Sequence

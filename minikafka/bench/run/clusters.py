@@ -1,7 +1,5 @@
 """The clusters of an experiment: in this process, as processes, or a running one."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 import tempfile

@@ -4,8 +4,6 @@ The counts come from the cluster's history of writes (design note 0042). Equal r
 retry, so a copy counts only if the brokers saw that the write before it was not acknowledged in time.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ The count comes from the cluster's own list (design note 0040). The records of t
 are left out of it, because the ledger judges those without trusting the brokers.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from typing import NamedTuple

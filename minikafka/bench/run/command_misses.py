@@ -1,7 +1,5 @@
 """Takes the records that a group of commands has missed from the cluster's own list."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.bench.experiment import Experiment

@@ -4,8 +4,6 @@ Every explanation of a run that depends on a fault asks this one model, which re
 `Effect` that each fault declares.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Follows the partitions of Kafka's internal topics that the clients of an experiment need."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import NamedTuple
 

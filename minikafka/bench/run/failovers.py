@@ -4,8 +4,6 @@ Which brokers a fault takes out of the cluster follows from `Connectivity`. That
 elections the run waits for: their times are those at which a broker first showed them.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The faults of a run over time, and the `Connectivity` that they leave at each time. Pure."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Causes the faults of an experiment at their times, and repairs them."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import Counter

@@ -3,8 +3,6 @@
 The names are those of docs/divergence.md. Pure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.bench.clients.client_configs import is_transactional

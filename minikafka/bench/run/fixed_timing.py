@@ -3,8 +3,6 @@
 A run that starts all timers at once can meet the best case every time, such as a crash just after a commit.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Explains what held up one client on its way to one partition. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import pairwise

@@ -3,8 +3,6 @@
 It stores ranges of record numbers, so its memory does not grow with the number of records.
 """
 
-from __future__ import annotations
-
 import heapq
 import math
 import re

@@ -1,7 +1,5 @@
 """All clients of a run: their starts and ends, and their reports."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable

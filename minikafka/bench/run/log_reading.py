@@ -1,7 +1,5 @@
 """Reads offsets and records from the brokers into the ledger."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress

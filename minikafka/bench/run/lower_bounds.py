@@ -6,8 +6,6 @@ if it never ended, or if it is unlike the pauses before it and the run may have 
 counts only if it was still growing.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Follows the members of groups with a command, which does not report its partitions as a built-in consumer does."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """A state that can hold a client up, with its time and its weight as an explanation. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """Follows which member of a group works on each partition. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Puts the states of a partition that several brokers report into the order in which they arose. Pure."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from minikafka.cluster.client.cluster_connections import RemotePartition

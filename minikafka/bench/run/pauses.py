@@ -1,7 +1,5 @@
 """Explains a pause by the states that the cluster and the clients were in during it. Pure."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections import defaultdict

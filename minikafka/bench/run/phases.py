@@ -3,8 +3,6 @@
 A new cluster starts all its timers at once, so a fault at a fixed time would always meet them in the same phase.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from minikafka.bench.clients.client_configs import CommitPolicy, client_setting_value

@@ -4,8 +4,6 @@ Work after the load counts only for a client that was keeping up. Its last recor
 on their way, as some always are. For any other client, they are a backlog.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 
 from minikafka.bench.clients.client_configs import client_setting_value, fetch_wait_setting

@@ -4,8 +4,6 @@ Most harm comes with an election or a rebalance, which follows its fault only af
 load that ends earlier has not tested the fault.
 """
 
-from __future__ import annotations
-
 import math
 
 from minikafka.bench.experiment import ConsumerPlan

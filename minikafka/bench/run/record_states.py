@@ -18,8 +18,6 @@ For a group:
 - `unknown`: not processed, and unknown for its producer, or the group's offset is unknown
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TypeAlias
 

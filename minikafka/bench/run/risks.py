@@ -4,8 +4,6 @@ On loopback and in the simulator, a record is replicated and acknowledged within
 fault rarely meets one, although it would in production.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import NamedTuple

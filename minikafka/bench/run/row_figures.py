@@ -1,7 +1,5 @@
 """Computes the figures of a row from the ledger and the states of its records. Pure."""
 
-from __future__ import annotations
-
 import statistics
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The course of one run: prepare, load and faults, repair, drain, count."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import tempfile

@@ -1,7 +1,5 @@
 """Names the slow links that added to the latency of a client, even if it never paused. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.bench.clients.client_configs import acks_of

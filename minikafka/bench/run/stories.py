@@ -1,7 +1,5 @@
 """Puts a row into sentences: its figures, one record's story, conditions and limits. Pure."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections import Counter

@@ -4,8 +4,6 @@ The steps become twice as long whenever there are too many. Latencies go into DD
 which can be merged.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ Each change is announced before it is made, and withdrawn when it has been undon
 can print the open changes after any ending, even if the process of the run was killed.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Awaitable, Callable
 from functools import partial

@@ -3,8 +3,6 @@
 Counterpart: kafka.server.DefaultAutoTopicCreationManager. KIP-361, KIP-590.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from types import MappingProxyType
 

@@ -5,8 +5,6 @@ twice, null values, and changes of another broker. It forwards the others to the
 which accepts or rejects each resource as a whole. Counterpart: kafka.server.ConfigAdminManager.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT, is_for_own_controller
 from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.context import RequestContext

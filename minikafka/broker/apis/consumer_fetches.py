@@ -1,7 +1,5 @@
 """Reports the fetches of consumers to the history of clients. Unbroken reading only moves the end of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection

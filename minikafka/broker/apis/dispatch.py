@@ -5,8 +5,6 @@ only two APIs: it answers ApiVersions requests in unknown versions, and lets Pro
 a round of replication. Counterpart: KafkaRequestHandler and KafkaApis.handle.
 """
 
-from __future__ import annotations
-
 from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """Helpers for the APIs of groups. Counterpart: parts of GroupCoordinatorService."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any

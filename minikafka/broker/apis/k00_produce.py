@@ -21,8 +21,6 @@ Versions
     13  topic ids (KIP-516)
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, TypeAlias
 

@@ -27,8 +27,6 @@ Versions
     18  the follower's high watermark (KIP-1166)
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from functools import partial
 

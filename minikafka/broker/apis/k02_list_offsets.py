@@ -30,8 +30,6 @@ Not done
     Tiered storage.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.clients.connections import LogEdge, Lookup
 from minikafka.broker.context import RequestContext

@@ -23,8 +23,6 @@ Versions
     13  error for the whole response (KIP-1102)
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Container, Sequence
 from typing import Any
 

@@ -19,8 +19,6 @@ Versions
     10  topic ids instead of names
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response

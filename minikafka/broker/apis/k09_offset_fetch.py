@@ -19,8 +19,6 @@ Versions
     10  topic ids instead of names
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 from minikafka.broker.apis.namesakes import wait_for_namesakes

@@ -16,8 +16,6 @@ Versions
     6   share coordinators (KIP-932)
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from types import MappingProxyType

@@ -17,8 +17,6 @@ Versions
     9   a static leader may skip the assignment (KIP-814)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import (
     check_group_id,
     describable_topic_filter,

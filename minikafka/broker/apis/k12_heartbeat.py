@@ -9,8 +9,6 @@ Versions
     4   flexible
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import check_group_id, report_unknown_assignment, track_member_connection
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

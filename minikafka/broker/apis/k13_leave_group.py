@@ -10,8 +10,6 @@ Versions
     5   reason (KIP-800), which events and reports show
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext

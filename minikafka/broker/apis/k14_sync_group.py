@@ -10,8 +10,6 @@ Versions
     5   protocol type and name, which must match the group's (KIP-559)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import check_group_id, embedded_partitions, respond_if_write_fails
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

@@ -11,8 +11,6 @@ Versions
     6   GROUP_ID_NOT_FOUND for an unknown group (KIP-1043)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import NOT_ASKED, authorized_operations_field, check_permission
 from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext

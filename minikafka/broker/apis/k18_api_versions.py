@@ -21,8 +21,6 @@ Not done
     DIVERGENCE(features): some levels have no effect.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Any

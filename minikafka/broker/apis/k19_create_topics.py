@@ -20,8 +20,6 @@ Not done
     Create topic policies.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 

@@ -14,8 +14,6 @@ Versions
     6   by name or by id (KIP-516)
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from minikafka.broker.apis.partition_quota import PartitionQuota

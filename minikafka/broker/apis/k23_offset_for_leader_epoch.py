@@ -13,8 +13,6 @@ Versions
     4   flexible
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -13,8 +13,6 @@ Versions
     5   TRANSACTION_ABORTABLE
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from minikafka.broker.apis.group_requests import unknown_partitions

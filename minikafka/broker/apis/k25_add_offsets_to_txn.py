@@ -10,8 +10,6 @@ Versions
     4   TRANSACTION_ABORTABLE (KIP-890)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError

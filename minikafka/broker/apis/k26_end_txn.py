@@ -13,8 +13,6 @@ Versions
     5   each end begins a new producer epoch, which the response contains (KIP-890)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -12,8 +12,6 @@ Versions
     2   transaction version of the marker (KIP-1228)
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec.structs import replace

@@ -14,8 +14,6 @@ Versions
     6   topic ids instead of names; GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from minikafka.broker.apis.group_requests import check_group_id

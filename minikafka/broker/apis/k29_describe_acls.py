@@ -12,8 +12,6 @@ Versions
     3   ACLs of users (KIP-373)
 """
 
-from __future__ import annotations
-
 from itertools import groupby
 from operator import attrgetter
 

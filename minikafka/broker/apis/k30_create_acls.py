@@ -12,8 +12,6 @@ Versions
     3   ACLs of users (KIP-373)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

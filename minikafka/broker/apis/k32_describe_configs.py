@@ -17,8 +17,6 @@ Not done
     Documentation: see DIVERGENCE(config-documentation) in `core/metadata/describe.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from functools import cache, partial
 from typing import TypeAlias

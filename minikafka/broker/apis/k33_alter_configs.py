@@ -12,8 +12,6 @@ Not done
     DIVERGENCE(alter-configs-twice): a resource that is named twice is INVALID_REQUEST.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.config_changes import configs_error_response, handle_config_change_request
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

@@ -12,8 +12,6 @@ Not done
     Several log directories.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -16,8 +16,6 @@ Not done
     Several log directories, and replicas that move between them.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.partition import Partition

@@ -15,8 +15,6 @@ Not done
     GSSAPI.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext

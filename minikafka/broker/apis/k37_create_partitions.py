@@ -12,8 +12,6 @@ Versions
     3   THROTTLING_QUOTA_EXCEEDED (KIP-599)
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from minikafka.broker.apis.partition_quota import PartitionQuota

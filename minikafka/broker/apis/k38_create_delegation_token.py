@@ -11,8 +11,6 @@ Versions
     3   tokens for other users (KIP-373)
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.apis.registry import api_handler

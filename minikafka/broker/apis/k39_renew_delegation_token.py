@@ -9,8 +9,6 @@ Versions
     2   flexible
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.apis.registry import api_handler

@@ -10,8 +10,6 @@ Versions
     3   tokens for other users (KIP-373)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.token_requests import (
     owner_and_requester_fields,

@@ -9,8 +9,6 @@ Versions
     3   error messages, which only streams groups have
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for

@@ -13,8 +13,6 @@ Versions
     2   flexible
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.broker.apis.permissions import require_cluster_permission

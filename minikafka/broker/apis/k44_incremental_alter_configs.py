@@ -9,8 +9,6 @@ Versions
     1   flexible
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.config_changes import configs_error_response, handle_config_change_request
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

@@ -12,8 +12,6 @@ Versions
     1   a change of the replication factor can be disallowed (KIP-860)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext

@@ -8,8 +8,6 @@ Versions
     0   the only version
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext

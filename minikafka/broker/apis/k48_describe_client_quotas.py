@@ -8,8 +8,6 @@ Versions
     1   flexible
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

@@ -12,8 +12,6 @@ Not done
     DIVERGENCE(client-quotas): host names are not looked up.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import KafkaError

@@ -8,8 +8,6 @@ Versions
     0   KIP-554
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext

@@ -10,8 +10,6 @@ Versions
     1   directory ids and endpoints (KIP-853)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (

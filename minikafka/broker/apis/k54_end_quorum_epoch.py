@@ -9,8 +9,6 @@ Versions
     1   directory ids and endpoints (KIP-853)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import build_quorum_response, check_cluster_id, extract_metadata_partition

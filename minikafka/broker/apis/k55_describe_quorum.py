@@ -14,8 +14,6 @@ Not done
     DIVERGENCE(quorum-addresses): the controller listeners of voters in one process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import asdict

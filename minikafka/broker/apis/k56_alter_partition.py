@@ -12,8 +12,6 @@ Versions
     3   broker epochs of the requested ISR (KIP-903)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode

@@ -14,8 +14,6 @@ Not done
     DIVERGENCE(features): some levels have no effect.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext

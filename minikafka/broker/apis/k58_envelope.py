@@ -9,8 +9,6 @@ Versions
     0   KIP-590
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

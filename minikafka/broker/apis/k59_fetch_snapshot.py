@@ -10,8 +10,6 @@ Versions
     1   directory id of the replica (KIP-853)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext

@@ -11,8 +11,6 @@ Versions
     2   also fenced brokers, if requested (KIP-1073)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import authorized_cluster_operations
 from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.topic_shapes import advertised_controller

@@ -11,8 +11,6 @@ Not done
     Producers are sorted by id; Kafka returns them in the order of a hash table.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError

@@ -19,8 +19,6 @@ Not done
     DIVERGENCE(older-releases): the features that the broker supports are not checked.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.lifecycle import BROKER_LISTENER, COMPARISON_FEATURE

@@ -14,8 +14,6 @@ Not done
     Log directories.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import asdict
 
 from minikafka.broker.apis.registry import api_handler, error_code_response

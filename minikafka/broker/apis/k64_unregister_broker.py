@@ -10,8 +10,6 @@ Versions
     0   KIP-500
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext

@@ -9,8 +9,6 @@ Versions
     0   KIP-664
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext

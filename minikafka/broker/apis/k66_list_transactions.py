@@ -11,8 +11,6 @@ Versions
     2   an RE2 expression for transactional ids (KIP-1152)
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.broker.apis.registry import api_handler, error_code_response

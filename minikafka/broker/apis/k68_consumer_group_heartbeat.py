@@ -14,8 +14,6 @@ Versions
     1   the member creates its id; subscriptions by regular expression (KIP-848, KIP-1082)
 """
 
-from __future__ import annotations
-
 from collections.abc import Coroutine, Sequence
 from functools import partial
 from typing import Any

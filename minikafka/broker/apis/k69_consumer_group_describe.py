@@ -9,8 +9,6 @@ Versions
     1   the protocol of each member (KIP-1099)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import (
     build_assignment_fields,
     describe_groups,

@@ -11,8 +11,6 @@ Versions
     0   KIP-714
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext

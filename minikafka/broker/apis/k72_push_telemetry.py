@@ -8,8 +8,6 @@ Versions
     0   KIP-714
 """
 
-from __future__ import annotations
-
 import uuid
 
 from minikafka.broker.apis.registry import api_handler, error_code_response

@@ -10,8 +10,6 @@ Versions
     1   all types (KIP-1142)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -17,8 +17,6 @@ Not done
     DIVERGENCE(server-errors): an empty name is INVALID_TOPIC_EXCEPTION; Kafka fails on it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 
 from minikafka.broker.apis.permissions import authorized_operations_field, unauthorized_topics

@@ -10,8 +10,6 @@ Versions
     1   share groups (KIP-932); only Kafka 4.0 had version 0
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import (
     build_heartbeat_response,
     check_can_describe_topics,

@@ -9,8 +9,6 @@ Versions
     1   share groups (KIP-932); only Kafka 4.0 had version 0
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import describe_groups, group_describe_error_response
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_requests import require_share_groups_enabled

@@ -19,8 +19,6 @@ Versions
     2   strict limit of records (KIP-1206), renewed locks (KIP-1222)
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from minikafka.broker.apis.registry import api_handler, error_code_response

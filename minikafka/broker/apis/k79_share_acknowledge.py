@@ -12,8 +12,6 @@ Versions
     2   renewed locks (KIP-1222)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.share_requests import (
     await_acknowledgements,

@@ -17,8 +17,6 @@ Not done
     versions.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for

@@ -11,8 +11,6 @@ Versions
     0   KIP-853
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster_id

@@ -12,8 +12,6 @@ Not done
     Voters of minikafka do not send it, because brokers get addresses from registrations.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import check_cluster_id

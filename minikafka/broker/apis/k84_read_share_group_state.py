@@ -8,8 +8,6 @@ Versions
     0   share groups (KIP-932)
 """
 
-from __future__ import annotations
-
 from types import MappingProxyType
 
 from minikafka.broker.apis.registry import api_handler

@@ -9,8 +9,6 @@ Versions
     1   how many records are finished (KIP-1226)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
 from minikafka.broker.context import RequestContext

@@ -8,8 +8,6 @@ Versions
     0   share groups (KIP-932)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
 from minikafka.broker.context import RequestContext

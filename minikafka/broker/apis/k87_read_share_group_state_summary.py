@@ -10,8 +10,6 @@ Versions
     1   how many records are finished (KIP-1226)
 """
 
-from __future__ import annotations
-
 from types import MappingProxyType
 
 from minikafka.broker.apis.registry import api_handler

@@ -14,8 +14,6 @@ Versions
         send (KIP-1331); missing client tags
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from minikafka.broker.apis.group_requests import (

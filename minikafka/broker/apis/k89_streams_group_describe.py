@@ -10,8 +10,6 @@ Versions
     1   the assignor; a description of the topology, which is never stored here (KIP-1331)
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -13,8 +13,6 @@ Versions
     1   lag (KIP-1226)
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any

@@ -9,8 +9,6 @@ Versions
     0   share groups (KIP-932)
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.share_requests import require_share_groups_enabled

@@ -11,8 +11,6 @@ Not done
     DIVERGENCE(configs-without-effect): plugins.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.group_requests import require_rebalance_protocol
 from minikafka.broker.apis.permissions import check_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response

@@ -11,8 +11,6 @@ Not done
     DIVERGENCE(unregistered-controllers): voters have no registration that could be deleted.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.apis.permissions import require_cluster_permission
 from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext

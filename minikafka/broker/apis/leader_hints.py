@@ -1,7 +1,5 @@
 """The current leader, which responses include with NOT_LEADER_OR_FOLLOWER (KIP-951)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, TopicPartition

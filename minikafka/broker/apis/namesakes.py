@@ -4,8 +4,6 @@ A Fetch names no group. If only one such member has got its offsets, the next co
 This is the only place where a broker reads the history of clients back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.broker.clients.claim_table import HOLD_MS

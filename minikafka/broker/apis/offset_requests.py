@@ -3,8 +3,6 @@
 Counterpart: the Builders of OffsetCommitResponse and TxnOffsetCommitResponse. KIP-848, KIP-1319.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from msgspec.structs import replace

@@ -4,8 +4,6 @@ Counterpart: org.apache.kafka.storage.internals.log.LogValidator and
 org.apache.kafka.common.record.LazyDownConversionRecords. KIP-724.
 """
 
-from __future__ import annotations
-
 from typing import cast
 
 from minikafka.core.base.deferred import Deferred, map_deferred

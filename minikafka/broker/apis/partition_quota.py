@@ -4,8 +4,6 @@ Counterparts: StrictControllerMutationQuota and PermissiveControllerMutationQuot
 org.apache.kafka.server.quota.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 

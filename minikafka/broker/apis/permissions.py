@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.server.AuthHelper.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from types import MappingProxyType
 

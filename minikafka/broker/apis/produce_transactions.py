@@ -1,7 +1,5 @@
 """Verifies the transactions of Produce requests before their batches are appended. KIP-890."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TypeAlias
 

@@ -1,7 +1,5 @@
 """Reports the batches of producers to the history of clients: stored ones, refused ones, and what a fault rule changes."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from minikafka.broker.clients.write import Write

@@ -9,8 +9,6 @@ DIVERGENCE(client-quotas): the time of a request is that until its handler retur
 of a share group that exceeds its quota gets the records nevertheless.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

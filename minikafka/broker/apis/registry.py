@@ -5,8 +5,6 @@ comes: a cluster starts much faster without the APIs that no client uses. Frames
 the task of `dispatch`. Counterpart: the big match in kafka.server.KafkaApis.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from importlib import import_module
 from typing import Any, TypeAlias

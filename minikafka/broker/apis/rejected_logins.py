@@ -1,7 +1,5 @@
 """Closes the connection of a client that could not authenticate."""
 
-from __future__ import annotations
-
 from minikafka.broker.context import RequestContext
 from minikafka.core.security.sasl.sasl_session import SaslSession
 from minikafka.core.wire.shapes import Shape

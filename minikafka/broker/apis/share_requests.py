@@ -1,7 +1,5 @@
 """Helpers for the APIs of share groups. KIP-932."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec.structs import asdict

@@ -1,7 +1,5 @@
 """Helpers for the APIs of the share coordinator. KIP-932."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from types import MappingProxyType
 from typing import Protocol

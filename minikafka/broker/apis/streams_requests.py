@@ -1,7 +1,5 @@
 """Helpers for the APIs of streams groups. KIP-1071."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from minikafka.broker.apis.auto_topics import request_topic_creation

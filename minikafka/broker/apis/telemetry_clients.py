@@ -1,7 +1,5 @@
 """Identifies the client that sent a telemetry request."""
 
-from __future__ import annotations
-
 from minikafka.broker.client_telemetry import ClientIdentity
 from minikafka.broker.context import RequestContext
 

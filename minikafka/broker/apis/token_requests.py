@@ -1,7 +1,5 @@
 """Helpers for the APIs of delegation tokens: access checks, and principals in responses."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -3,8 +3,6 @@
 Counterpart: kafka's KRaftMetadataCache.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable
 
 from minikafka.broker.apis.permissions import NOT_ASKED

@@ -4,8 +4,6 @@ A missing candidate can make an answer wrong, and a spare one can only leave it 
 of too many, and leave the choice to `seats.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import islice
 

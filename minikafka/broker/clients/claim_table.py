@@ -3,8 +3,6 @@
 The claims of a consumer are removed when it disconnects, so a finished group costs later consumers nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from math import inf
 

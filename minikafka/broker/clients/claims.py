@@ -1,7 +1,5 @@
 """A claim: the evidence that a consumer is about to fetch a partition, and the connections that may have done so."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from math import inf
 from typing import NamedTuple

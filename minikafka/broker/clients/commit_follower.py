@@ -1,7 +1,5 @@
 """Finds out who has made a commit, and lets it settle which connections are the group's."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 

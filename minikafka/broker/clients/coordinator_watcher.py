@@ -1,7 +1,5 @@
 """Lets a service find its own members and producers among the clients of a cluster."""
 
-from __future__ import annotations
-
 from typing import Protocol
 
 

@@ -1,7 +1,5 @@
 """Notes how the members of groups begin and end."""
 
-from __future__ import annotations
-
 from minikafka.broker.clients.handovers import Departure, Tenure
 lazy from minikafka.broker.clients.connections import Consumer
 lazy from minikafka.broker.clients.group_history import GroupHistory

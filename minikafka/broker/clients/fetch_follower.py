@@ -1,7 +1,5 @@
 """Hands each fetch that begins a run to the groups that `Ownership` names."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

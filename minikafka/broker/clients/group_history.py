@@ -1,7 +1,5 @@
 """The members and consumers of one group, and its progress in each partition. Times are steady."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple

@@ -4,8 +4,6 @@ A connection that may be the group's adds a trail, and a commit removes those th
 `check_invariants` states what holds after each of these steps.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from math import inf
 

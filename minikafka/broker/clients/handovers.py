@@ -4,8 +4,6 @@ A consumer drops what it has prefetched in every rebalance, so a repeat alone me
 the former member has dropped out, the offset has gone back, or the commit may be one too low.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 from typing import Literal, NamedTuple, Protocol, TypeAlias

@@ -1,7 +1,5 @@
 """`ClientHistory`: receives each fact about a client once, from any broker of a cluster. Times are steady."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
 from functools import cached_property

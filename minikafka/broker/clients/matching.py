@@ -1,7 +1,5 @@
 """Finds all that can be true if as many seats as possible each get another one of their candidates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 

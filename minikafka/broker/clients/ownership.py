@@ -7,8 +7,6 @@ The code asserts two invariants: a connection that is not proven has the client 
 the group of a proven connection never changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.broker.clients import candidates

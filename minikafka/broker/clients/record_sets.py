@@ -1,7 +1,5 @@
 """Sets of records. After a loss, two records have had one offset, and only the leader epoch tells them apart."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ The result depends on the candidates, and not on the order in which they have co
 occupant which does not fit stays possible when a better one comes.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.clients.connections import ClientConnection, Seat
 from minikafka.broker.clients.matching import largest_matchings
 

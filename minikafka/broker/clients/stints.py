@@ -4,8 +4,6 @@ A stint lasts until the partition is handed over, or the consumer goes back behi
 records again after each pause, which is no repeat, so a stint counts each record once.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from math import inf
 

@@ -3,8 +3,6 @@
 `fold` asserts the invariant: each confirmed or pending record was sent to one of these connections.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush

@@ -1,7 +1,5 @@
 """What the history of clients keeps of one stored batch. Times are steady."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition

@@ -6,8 +6,6 @@ partition; a registry holds all runners of one topic. Counterpart: CoordinatorRu
 services above it. KIP-848, KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from minikafka.broker.partition import Partition

@@ -13,8 +13,6 @@ Rules of this file
         not committed yet.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple, Protocol

@@ -1,7 +1,5 @@
 """The observer of group coordinators. It is apart from them, because a broker starts without their code."""
 
-from __future__ import annotations
-
 from typing import Any, Protocol
 
 lazy from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner

@@ -4,8 +4,6 @@ Counterpart: GroupCoordinatorService, GroupMetadataManager.onNewMetadataImage. K
 KIP-1101.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import cast
 

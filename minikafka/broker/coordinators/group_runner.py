@@ -3,8 +3,6 @@
 Counterpart: the CoordinatorRuntime of GroupCoordinatorService. KIP-848.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from functools import partial
 from typing import Any

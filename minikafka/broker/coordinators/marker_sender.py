@@ -6,8 +6,6 @@ coordinator; the next coordinator starts again. Counterpart: TransactionMarkerCh
 KIP-98.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 Counterpart: ShareCoordinatorService. KIP-932.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager

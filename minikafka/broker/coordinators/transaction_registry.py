@@ -7,8 +7,6 @@ Counterpart: TransactionCoordinator, TransactionStateManager. KIP-98.
 Counterpart: ProducerIdManager. KIP-730.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import cast
 

@@ -6,8 +6,6 @@ returns to the previous state.
 Counterpart: TransactionStateManager. KIP-98.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -8,8 +8,6 @@ ReplicaManager.maybeSendPartitionsToTransactionCoordinator. KIP-890: part 1 veri
 Produce 12 on, part 2 adds the partition to the transaction.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 

@@ -4,8 +4,6 @@ Consumers and followers use the same operation, with or without a fetch session.
 kafka.server.DelayedFetch and FetchContext.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 

@@ -5,8 +5,6 @@ fetch therefore depends on the changed partitions, not on all followed ones. Cou
 kafka.server.FetchSession. KIP-227.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TypeAlias
 lazy import random

@@ -13,8 +13,6 @@ Rules of this file
         members of the ISR only.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from types import MappingProxyType

@@ -6,8 +6,6 @@ response for such a partition with the connection, and reads the partition again
 the request for it, has changed. Clients cannot see a difference.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TypeAlias
 

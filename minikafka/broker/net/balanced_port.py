@@ -3,8 +3,6 @@
 No data is copied: the chosen server gets the accepted socket.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.broker.net.forks import close_sockets_in_forked_children

@@ -7,8 +7,6 @@ It never retries; that is up to the caller. `tcp_channel` has the channel betwee
 Counterpart: NetworkClient as brokers use it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import partial

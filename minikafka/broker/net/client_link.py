@@ -4,8 +4,6 @@ The socket delivers at once, so the broker holds each request, each response and
 connection until it has crossed the link. All three keep their order, as they do in TCP.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.broker.net.links import LinkTable

@@ -9,8 +9,6 @@ requests of a client that has left are handled, and a socket outlives its connec
 broker's end has crossed a cut or slow link.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The connections of clients to the brokers of a cluster, and why each one ended."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from itertools import count

@@ -1,7 +1,5 @@
 """Raises the limit of file descriptors as connections need them, and reports a shortage."""
 
-from __future__ import annotations
-
 import errno
 from typing import Any
 

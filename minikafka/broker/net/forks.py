@@ -4,8 +4,6 @@ A forked worker inherits every descriptor. It would keep the port of a crashed b
 connections of that broker, too.
 """
 
-from __future__ import annotations
-
 import _socket
 from contextlib import suppress
 from weakref import WeakSet

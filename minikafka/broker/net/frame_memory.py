@@ -4,8 +4,6 @@ A new page costs more than the copy of its bytes from the socket, if the kernel 
 by one. So this module maps all pages of a large frame at once, if the system supports that.
 """
 
-from __future__ import annotations
-
 from minikafka.system import allocate_prefaulted
 
 MAPPED_BYTES_MIN = 128 * 1024

@@ -1,7 +1,5 @@
 """Ends client connections that are idle. Counterpart: Selector.IdleExpiryManager."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.broker.net.links import LinkTable

@@ -5,8 +5,6 @@ a broken network does for TCP: data is kept and arrives in order after `clear_li
 sender has timed out meanwhile.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager

@@ -8,8 +8,6 @@ macOS refuses only the very same address, and gives each connection to the more 
 So this module looks for such a program itself.
 """
 
-from __future__ import annotations
-
 import errno
 from asyncio.selector_events import BaseSelectorEventLoop
 from collections.abc import Awaitable, Callable

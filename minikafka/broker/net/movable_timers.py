@@ -1,7 +1,5 @@
 """Timers that fire earlier if the clock is advanced."""
 
-from __future__ import annotations
-
 import contextvars
 from collections.abc import Callable
 from typing import Any

@@ -4,8 +4,6 @@ Brokers in one process exchange objects ("memory") or Kafka's bytes over loopbac
 Brokers in several processes use "tcp" (docs/maintainers/design/0007).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Literal, TypeAlias
 

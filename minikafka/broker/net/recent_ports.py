@@ -4,8 +4,6 @@ A client often outlives its test, and keeps reconnecting to the addresses that i
 cluster listened there, the client would write into it.
 """
 
-from __future__ import annotations
-
 from _thread import allocate_lock
 from collections.abc import Callable, Mapping
 from contextlib import suppress

@@ -6,8 +6,6 @@ Linux drops a SYN while the queue of connections that wait for `create_connectio
 its SYN again after a second or more, as it does if a network loses packets.
 """
 
-from __future__ import annotations
-
 from asyncio.selector_events import BaseSelectorEventLoop
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress

@@ -5,8 +5,6 @@ that costs more than the sending. `SocketWriter` passes the buffers to the kerne
 next small piece, and calls `resume_writing` after it has sent the piece.
 """
 
-from __future__ import annotations
-
 import asyncio.selector_events as selector_events
 from collections import deque
 from collections.abc import Sequence

@@ -11,8 +11,6 @@ can run, the clock must not go on: a broker that cannot send its heartbeats woul
 session, and the elections would lead to more requests.
 """
 
-from __future__ import annotations
-
 import contextvars
 from collections.abc import Callable
 from heapq import heapify, heappop, heappush

@@ -1,7 +1,5 @@
 """Requests from one broker to another over TCP; see `channel`."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from struct import Struct
 from typing import TypeAlias

@@ -7,8 +7,6 @@ ends. Steps never nest, and sockets wait for at most `STEPS_MAX` steps, or until
 of replication has ended.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import Any

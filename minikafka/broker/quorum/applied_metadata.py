@@ -4,8 +4,6 @@ Counterparts: MetadataLoader, SnapshotGenerator, KafkaMetadataLog.maybeClean. KI
 KIP-876.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import partial

@@ -4,8 +4,6 @@ The quorum machine decides what is committed. The metadata log has no ISR and no
 min.insync.replicas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.broker.purgatory import Condition

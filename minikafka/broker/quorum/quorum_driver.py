@@ -6,8 +6,6 @@ way. Counterpart: KafkaRaftClient, MetadataLoader and the event queue of QuorumC
 KIP-500, KIP-595.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Sequence
 

@@ -7,8 +7,6 @@ metadata one record late. If the leader names a snapshot, the fetcher fetches th
 pieces and continues after it (KIP-630). Counterpart: the fetches of KafkaRaftClient. KIP-595.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

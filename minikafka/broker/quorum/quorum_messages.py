@@ -4,8 +4,6 @@ Each message is about one partition, that of the metadata log. Counterpart:
 org.apache.kafka.raft.RaftUtil.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ The quorum has its own channel to each voter, since a Fetch that waits must not 
 Counterpart: org.apache.kafka.raft.KafkaNetworkChannel.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

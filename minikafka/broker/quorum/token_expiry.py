@@ -1,7 +1,5 @@
 """Deletes delegation tokens that have expired. Counterpart: the periodic task of QuorumController."""
 
-from __future__ import annotations
-
 from minikafka.broker.quorum.quorum_driver import QuorumDriver
 from minikafka.broker.services import BrokerServices
 from minikafka.core.metadata.delegation_tokens import remove_expired_tokens

@@ -1,7 +1,5 @@
 """The four races of one cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

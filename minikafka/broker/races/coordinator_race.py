@@ -4,8 +4,6 @@ Kafka creates the coordinators' topic at the first FindCoordinator request. It n
 partition as soon as its metadata shows one, which is before that broker has taken the role.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ Here a request gets the former image, as with the fault `freeze_metadata`. The b
 have applied the change, so the methods of the cluster show it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What all races have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -5,8 +5,6 @@ rises a little later. Here ListOffsets gets the former watermark. Replication it
 so a consumer that is waiting gets the record at once, and no further record is put at risk.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ Kafka's coordinator responds when its decision is stored, and sends the markers 
 markers wait, as with `transaction.marker.delay.ms`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

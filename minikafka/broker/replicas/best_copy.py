@@ -12,8 +12,6 @@ Rules of this file
         committed records has responded, unless the user has chosen an unclean election.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

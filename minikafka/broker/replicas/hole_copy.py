@@ -5,8 +5,6 @@ then equal up to that batch. The epochs of a hole may be guessed, so a different
 the comparison continues after the hole, and after any holes that follow it directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain, takewhile
 

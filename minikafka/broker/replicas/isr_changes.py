@@ -11,8 +11,6 @@ Rules of this file
     isr-request-retried: If no response arrives, the leader sends the same request again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import islice
 from typing import Any, NamedTuple, TypeAlias

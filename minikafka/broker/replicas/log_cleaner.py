@@ -4,8 +4,6 @@ Compaction works in small steps, so that requests run in between. Counterparts:
 LogManager.cleanupLogs, LogCleaner, UnifiedLog.removeExpiredProducers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import partial
 

@@ -3,8 +3,6 @@
 Counterpart: LogManager.flushDirtyLogs.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.ids import Offset

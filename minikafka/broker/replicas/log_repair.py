@@ -7,8 +7,6 @@ Rules of this file
     damage-heals: A broker finds damage by itself, and repairs it if a replica has the records.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
 

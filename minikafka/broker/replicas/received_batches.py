@@ -1,7 +1,5 @@
 """The batches in the response to the fetch of a follower."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.core.records.batch import Batch, check_crc, split_batches

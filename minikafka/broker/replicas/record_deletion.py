@@ -1,7 +1,5 @@
 """Handles DeleteRecords on the leader: moves the log start and waits for the replicas. KIP-107."""
 
-from __future__ import annotations
-
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.deferred import Deferred

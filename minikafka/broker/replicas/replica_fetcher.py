@@ -11,8 +11,6 @@ Rules of this file
 `FetcherManager` assigns each partition to a fetcher. Counterpart: ReplicaFetcherManager.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 

@@ -9,8 +9,6 @@ Rules of this file
     files-belong-to-topic-id: A log is served only under the topic id that it was written for.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 
 from minikafka.broker.clients.history import ClientHistory

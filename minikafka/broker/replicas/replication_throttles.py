@@ -5,8 +5,6 @@ change at any time. Counterpart: TopicConfigHandler and BrokerConfigHandler, for
 follower quotas of QuotaFactory. KIP-73.
 """
 
-from __future__ import annotations
-
 from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import TOPIC_RESOURCE, MetadataDelta

@@ -3,8 +3,6 @@
 Counterpart: LogManager (KAFKA-14616).
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping
 
 from minikafka.core.base.ids import TopicId

@@ -1,7 +1,5 @@
 """Creates the events of replicas that lose the end of their logs."""
 
-from __future__ import annotations
-
 from minikafka.broker.event_history import EventHistory
 from minikafka.core.base.event_reasons import TruncationReason
 from minikafka.core.base.events import LogTruncated

@@ -4,8 +4,6 @@ Reads only the types that Kafka's clients send: gauges and sums of numbers, with
 Counterpart: opentelemetry/proto/metrics/v1/metrics.proto. KIP-714.
 """
 
-from __future__ import annotations
-
 import struct
 import uuid
 from collections.abc import Iterator, Mapping

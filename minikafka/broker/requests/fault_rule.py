@@ -1,7 +1,5 @@
 """FaultRule: which requests of clients go wrong, how, and how often."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass, field
 

@@ -6,8 +6,6 @@ Rules of this file
     Delays, holds and throttles add up, and do not keep other rules from firing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal

@@ -1,7 +1,5 @@
 """Finds the offsets of the records in a Fetch response, from the headers of its batches."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import NamedTuple
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Recognizes the requests that a client repeats while nothing happens."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import Any
 

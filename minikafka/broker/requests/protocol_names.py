@@ -1,7 +1,5 @@
 """Finds APIs and error codes by the names that people write, and names the nearest for a typo."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 lazy import difflib
 

@@ -1,7 +1,5 @@
 """The partitions of a recorded request, with the offsets that it wrote, read or committed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -6,8 +6,6 @@ Rules of this file
     Only the brokers' thread adds requests, but any thread may read them, or clear the journal.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress

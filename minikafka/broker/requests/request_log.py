@@ -5,8 +5,6 @@ Hides passwords, tokens and keys in recorded requests and responses, as Kafka's 
 A failed assertion prints a request, and often into the public log of a CI system.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 from typing import Any, NamedTuple, overload

@@ -3,8 +3,6 @@
 The functions read the fields of the message by their names, so they serve all APIs and versions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from functools import cache, lru_cache
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ The error fields are looked up in the schema of the response. Produce and Fetch 
 classes with the same structure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ These are records that a member rejected, and records that were delivered too of
 ShareGroupDLQStateManager, ShareGroupDLQRecordFetcher.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

@@ -6,8 +6,6 @@ DefaultStatePersister. KIP-932.
 DIVERGENCE(share-unknown-partition): an unknown partition is an error at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, NamedTuple

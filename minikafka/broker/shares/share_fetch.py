@@ -4,8 +4,6 @@ Each share-partition determines the offset to read from. The member holds the re
 gets. Counterpart: kafka.server.share.DelayedShareFetch, ShareFetchUtils. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The current configs of share groups on a broker. KIP-932."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from minikafka.core.config.groups import resolve_group_config

@@ -5,8 +5,6 @@ coordinators carry the decision out, and the group records the result. Counterpa
 GroupCoordinatorService that use the Persister. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial

@@ -3,8 +3,6 @@
 Counterpart: SharePartitionManager, SharePartitionCache. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.broker.partition import Partition

@@ -6,8 +6,6 @@ has loaded the state, which fences former leaders. A member's acknowledgement is
 it is stored. Counterpart: the parts of SharePartition that use Persister and Timer. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial

@@ -5,8 +5,6 @@ share session ends, the member's records are released. Counterpart: ShareSession
 ShareSessionCache. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

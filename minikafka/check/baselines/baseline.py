@@ -1,7 +1,5 @@
 """The results of an application without faults, which it must also have under faults."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable
 from functools import lru_cache

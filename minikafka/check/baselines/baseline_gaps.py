@@ -3,8 +3,6 @@
 A filter drops the same records in each run, so such a record must never become part of the baseline.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

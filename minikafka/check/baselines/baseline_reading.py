@@ -1,7 +1,5 @@
 """Derives the baseline from the runs without faults, or the reason why there is none."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence

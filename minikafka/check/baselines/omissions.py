@@ -1,7 +1,5 @@
 """The named rules by which a baseline leaves something out, and their remarks in a verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 
 from minikafka.check.baselines.baseline import Baseline

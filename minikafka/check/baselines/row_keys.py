@@ -1,7 +1,5 @@
 """Guesses which input records overwrite each other's results. A run without faults tests the guess."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.check.baselines.baseline import Baseline

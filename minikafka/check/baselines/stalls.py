@@ -5,8 +5,6 @@ arrives, so the check repeats the run with further records behind the stalled on
 known to have a result, because a filter may reject everything else that the partition gets.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import cycle
 from typing import TypeAlias

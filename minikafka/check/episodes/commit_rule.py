@@ -1,7 +1,5 @@
 """The rule that is tested at every commit: each record below the offset has its durable result."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Chooses the episodes that fit a program and the options, and explains what is left out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
 

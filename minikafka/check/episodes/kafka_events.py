@@ -1,7 +1,5 @@
 """The events at the brokers, and the unusual input records."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -3,8 +3,6 @@
 Requests show that a record was committed without its result, but not always why. Another episode can settle that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

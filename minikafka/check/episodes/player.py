@@ -1,7 +1,5 @@
 """Plays the episodes of a run, one after the other, for as long as the program recovers."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial

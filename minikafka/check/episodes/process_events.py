@@ -3,8 +3,6 @@
 A fault rule holds the request at which a kill comes, so the program cannot be faster than the kill.
 """
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from collections.abc import Callable, Iterator

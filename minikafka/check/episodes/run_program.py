@@ -1,7 +1,5 @@
 """Runs a program once: prepares its topics, and plays its episodes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

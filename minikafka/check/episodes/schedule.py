@@ -1,7 +1,5 @@
 """Distributes episodes over as few runs as possible, because each run starts the program."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from functools import partial

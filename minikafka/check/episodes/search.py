@@ -1,7 +1,5 @@
 """Runs the episodes of a check, and keeps the outcome of each."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from itertools import cycle, islice

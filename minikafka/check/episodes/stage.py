@@ -1,7 +1,5 @@
 """The state of an episode that is being played, and the waits that all faults share."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

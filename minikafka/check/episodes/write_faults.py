@@ -1,7 +1,5 @@
 """Injects a fault into one write of a backlog, and triggers the second event during the recovery."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import ExitStack
 from itertools import chain, repeat

@@ -1,7 +1,5 @@
 """The input records of a checked application, from templates and files, and their ids."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache

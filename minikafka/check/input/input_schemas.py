@@ -1,7 +1,5 @@
 """Encodes input records with Avro, Protobuf or JSON Schema, as Confluent's serializers do."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

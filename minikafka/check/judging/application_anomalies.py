@@ -3,8 +3,6 @@
 Pure logic over an `ApplicationRun`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

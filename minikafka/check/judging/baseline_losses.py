@@ -1,7 +1,5 @@
 """Decides what a gap or a loop in the runs without faults means: a finding, a late result, or no verdict."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Literal, TypeAlias

@@ -1,7 +1,5 @@
 """The findings of many runs of an application, and their text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Reads the facts about one record from the steps of a run. No fact depends on the cause that is proposed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import inf
 

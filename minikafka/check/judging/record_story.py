@@ -1,7 +1,5 @@
 """Describes the history of one record in at most 15 lines."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Judges one run by the baseline: which records are lost or repeated, and which values are wrong."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence, Set

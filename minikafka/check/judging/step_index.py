@@ -1,7 +1,5 @@
 """The steps of a run by record, kind and partition, and the questions that several parts of the judge ask of them."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from math import inf

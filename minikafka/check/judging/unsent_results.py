@@ -4,8 +4,6 @@ A result that such a program has never sent is not lost. But a program that exit
 the check can neither accuse it nor let it pass.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from msgspec.structs import replace

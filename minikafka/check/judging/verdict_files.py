@@ -1,7 +1,5 @@
 """Writes a verdict as JUnit XML for a CI system, and as one HTML page for people."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from itertools import groupby

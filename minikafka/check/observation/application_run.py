@@ -4,8 +4,6 @@ The application reads input records and writes results. Each input record has a 
 `order-37`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from math import inf

@@ -1,7 +1,5 @@
 """Recognizes an application that gets the same record again and again, and so never finishes its input."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Sequence
 

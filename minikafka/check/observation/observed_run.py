@@ -1,7 +1,5 @@
 """The observations of one run, before results are assigned to input records."""
 
-from __future__ import annotations
-
 from msgspec import Struct, field
 
 from minikafka.check.observation.application_run import KafkaUsage, PlayedEpisode, Position, RunStep

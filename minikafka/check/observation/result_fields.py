@@ -1,7 +1,5 @@
 """Splits results into fields, so that results can be compared without some of them."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

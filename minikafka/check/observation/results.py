@@ -3,8 +3,6 @@
 Every source gives the same `AppResult`: a record of a topic, a line, or an HTTP request, as text.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence

@@ -4,8 +4,6 @@ The recorder reads offsets from the brokers' responses. A runner adds the record
 from the calls of the clients in a simulation, and from Fetch and Produce requests otherwise.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, Literal

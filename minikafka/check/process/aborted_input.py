@@ -3,8 +3,6 @@
 A consumer receives it only if it reads uncommitted records.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.cluster.client.errors import raise_for_error_code, with_retries

@@ -5,8 +5,6 @@ so `received` means that a broker sent the record to the program. `sent` is the 
 brokers got the result.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Feeds a run without faults, and finds out on the way whether a timer commits."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import NamedTuple
 

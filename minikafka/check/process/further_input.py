@@ -3,8 +3,6 @@
 The results of further records are never extrapolated: the later runs without faults process them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from itertools import takewhile
 

@@ -4,8 +4,6 @@ The feed writes the next record of a key only when the previous one has its row,
 counts as a result for the rest of the run. A lost record therefore stays the last one of its key.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 

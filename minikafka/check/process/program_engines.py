@@ -1,7 +1,5 @@
 """Runs the runs of a program on this machine, or on the machines of a Dask cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import AsyncIterator, Collection, Coroutine, Iterable

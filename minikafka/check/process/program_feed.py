@@ -1,7 +1,5 @@
 """Writes the input records of a run, in the portions that its fault needs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict, deque
 from collections.abc import Iterable, Sequence

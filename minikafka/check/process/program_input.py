@@ -1,7 +1,5 @@
 """Finds the input of a program: the topics that it reads, and the records of its own producer."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from contextlib import suppress

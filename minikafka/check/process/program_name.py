@@ -1,7 +1,5 @@
 """The name by which stories call a program."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import pairwise

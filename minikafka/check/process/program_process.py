@@ -1,7 +1,5 @@
 """A started command of a check, and the program among its wrappers."""
 
-from __future__ import annotations
-
 import logging
 import os
 import re

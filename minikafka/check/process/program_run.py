@@ -1,7 +1,5 @@
 """One run of a program: a cluster, input records, episodes, and what became of the records."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import defaultdict, deque

@@ -1,7 +1,5 @@
 """Keeps a program running on a cluster, as the supervisor of a container does."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import signal

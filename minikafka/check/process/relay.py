@@ -3,8 +3,6 @@
 Holding and cutting need no protocol: in an unknown one, each piece of data counts as a write.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Shows how to put a relay in front of the database that a command line names."""
 
-from __future__ import annotations
-
 import re
 
 from minikafka.check.check_options import CheckOptions

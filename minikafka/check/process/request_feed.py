@@ -1,7 +1,5 @@
 """Sends the input records of a run as HTTP requests: `--request`."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Iterable, Sequence

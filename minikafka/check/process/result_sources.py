@@ -1,7 +1,5 @@
 """The sources of results that only a process has: a command, and an HTTP receiver."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

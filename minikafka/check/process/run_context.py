@@ -1,7 +1,5 @@
 """All that one run of a program gets: a cluster, a folder, ports, and the user's commands."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import tempfile

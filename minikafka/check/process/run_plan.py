@@ -1,7 +1,5 @@
 """The settings of one run of a program."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

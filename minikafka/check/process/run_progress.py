@@ -7,8 +7,6 @@ A program that retries endlessly is never silent. So a run also ends if the prog
 means that it neither finishes nor commits another record.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Reads the results of a run again and again, to see whether the program still works."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The sinks to which a program writes, and the gate that injects faults into those writes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager

@@ -1,7 +1,5 @@
 """The SQLite files in the folder of a run, whose writes wait while the check holds their lock."""
 
-from __future__ import annotations
-
 import sqlite3
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Explains why a program does not begin to read, and names the option that helps."""
 
-from __future__ import annotations
-
 import re
 
 from minikafka.check.check_impossible import CheckImpossible, suggest_fix_for_program_errors

@@ -4,8 +4,6 @@ The check concludes from silence that a program has finished, or that it will no
 that waits for a processor is silent too, so such waits must not count.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Mapping
 

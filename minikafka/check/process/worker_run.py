@@ -5,8 +5,6 @@ program, the module reads the run from stdin, and writes its outcome to stdout, 
 of stdin cancels the run.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import pickle

@@ -1,7 +1,5 @@
 """Checks an application with many seeds, and tries the settings that may prevent what it finds."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import closing

@@ -4,8 +4,6 @@ Each fault waits for a certain step, for example the seventh commit. So a run of
 the moments that matter, however fast the application works.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Writes the input records of a checked application."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Turns `module:name` into a coroutine: of a function, a FastStream app or an ASGI app."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Coroutine

@@ -1,7 +1,5 @@
 """Captures the lines that a simulated application prints."""
 
-from __future__ import annotations
-
 import io
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Runs an application as a process of a host, under a supervisor that starts it again."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from signal import SIGTERM

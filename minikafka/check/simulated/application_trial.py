@@ -1,7 +1,5 @@
 """The functions that a worker calls for one seed of an application: each chooses a cluster, and reports on its run."""
 
-from __future__ import annotations
-
 import logging
 import os
 import platform

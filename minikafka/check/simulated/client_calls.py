@@ -4,8 +4,6 @@ The brokers cannot observe which record the application processes, or whether th
 has retrieved an error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial, wraps

@@ -1,7 +1,5 @@
 """Imports an application again, so that a new process of it starts with empty memory."""
 
-from __future__ import annotations
-
 import sys
 import sysconfig
 import traceback

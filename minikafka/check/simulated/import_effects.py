@@ -4,8 +4,6 @@ The threads are real, and stay outside of the simulation. If they did not run, t
 block on a full log queue, or on the result of a thread pool.
 """
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Callable, Iterator

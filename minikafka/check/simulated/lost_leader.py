@@ -1,7 +1,5 @@
 """Faults of brokers that lose results which were acknowledged too early."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress

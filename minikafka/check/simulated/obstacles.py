@@ -1,7 +1,5 @@
 """Describes what has kept a simulated application from its work: dead tasks, and limits of the simulation."""
 
-from __future__ import annotations
-
 from minikafka.check.check_impossible import CheckImpossible, suggest_fix_for_program_errors
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM, explain_outside_servers

@@ -1,7 +1,5 @@
 """The settings of topics with results that decide whether brokers can lose acknowledged results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

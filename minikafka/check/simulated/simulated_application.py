@@ -1,7 +1,5 @@
 """An application in a simulation: its host and its clients, and what the check observes of them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
 from contextlib import asynccontextmanager, closing, suppress

@@ -1,7 +1,5 @@
 """The two kinds of simulated runs: one without faults, which is observed, and one with faults, which is judged."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Finds out how brokers lost results that they had acknowledged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.check.anomaly_cause import AnomalyCause

@@ -1,7 +1,5 @@
 """click's commands and parameters, with our help and with the same errors in every release of click."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 lazy import difflib

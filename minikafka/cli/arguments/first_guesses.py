@@ -3,8 +3,6 @@
 These words are never accepted. A hint appears only in the error of a command line that has failed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import takewhile
 from typing import TypeAlias

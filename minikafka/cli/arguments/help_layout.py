@@ -1,7 +1,5 @@
 """The layout of `--help`: titled panels with two columns, which leave most of a terminal to the text."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 import textwrap

@@ -1,7 +1,5 @@
 """The types of the numbers on the command line. Unlike click's own, they refuse `nan` and what overflows."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Parsers of option values; their `ValueError` is a message for the user."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from os.path import dirname, isdir

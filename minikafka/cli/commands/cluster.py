@@ -1,7 +1,5 @@
 """The commands that start a cluster or a broker, and those for a cluster in the background."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager

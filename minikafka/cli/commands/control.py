@@ -1,7 +1,5 @@
 """The commands for a running `minikafka up` that are not derived from a fault or a wait."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import click

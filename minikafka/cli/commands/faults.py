@@ -3,8 +3,6 @@
 The required fields of a fault are arguments, and the others are options.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any, Literal, get_args, get_origin
 

@@ -1,7 +1,5 @@
 """`minikafka matrix`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.cli.arguments.declaring import Group, option

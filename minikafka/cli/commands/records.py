@@ -1,7 +1,5 @@
 """`minikafka produce`, `consume` and `recover`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

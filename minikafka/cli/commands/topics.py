@@ -1,7 +1,5 @@
 """`minikafka topics`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.cli.arguments.declaring import Group, argument, option

@@ -1,7 +1,5 @@
 """The state of a running cluster, as `status` and `top` read and describe it."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

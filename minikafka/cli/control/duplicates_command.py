@@ -3,8 +3,6 @@
 Only the HTTP API knows the reasons. Without one, `remote_duplicates.py` reads the records over Kafka's protocol.
 """
 
-from __future__ import annotations
-
 from contextlib import closing
 from urllib.parse import urlencode
 

@@ -1,7 +1,5 @@
 """The output of `minikafka duplicates`, whose length does not depend on the number of duplicates."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sends a fault or a wait to the HTTP API of a running `minikafka up`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any, Literal, get_origin

@@ -1,7 +1,5 @@
 """`minikafka lost`: the acknowledged records that a running cluster has lost, and why."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """`minikafka lost --group`: the ranges that a group has missed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode

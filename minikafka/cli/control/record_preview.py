@@ -1,7 +1,5 @@
 """The beginning of a record's key or value, for a table."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from minikafka.core.base.words import escape_control_characters

@@ -1,7 +1,5 @@
 """`minikafka duplicates` for brokers whose HTTP API is not known, such as those of Apache Kafka."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import aclosing, closing, suppress
 from functools import partial

@@ -1,7 +1,5 @@
 """The part of `minikafka lost` that says how to write lost records again, and whom that affects."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

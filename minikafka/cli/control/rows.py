@@ -1,7 +1,5 @@
 """The rows that `status` and the commands for faults print."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

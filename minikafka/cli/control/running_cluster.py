@@ -1,7 +1,5 @@
 """`minikafka crash`, `start` and others: they change a running `minikafka up` over its HTTP API."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing
 from typing import Any

@@ -1,7 +1,5 @@
 """`minikafka status`: the brokers, partitions, losses and groups of a running `minikafka up`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from typing import Any

@@ -1,7 +1,5 @@
 """`minikafka summary`: the likely causes of a failure, and the state of a running cluster."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from minikafka.cli.data.likely_causes import EARLIER_RELEASE

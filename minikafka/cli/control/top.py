@@ -3,8 +3,6 @@
 A frame is a pure function of two snapshots: rates are the differences between them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import closing

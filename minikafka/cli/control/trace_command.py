@@ -1,7 +1,5 @@
 """`minikafka trace`: what has happened to each record that contains a text."""
 
-from __future__ import annotations
-
 import sys
 import threading
 from collections.abc import Iterator

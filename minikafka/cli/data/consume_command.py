@@ -1,7 +1,5 @@
 """`minikafka consume`, which works with any Kafka cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import aclosing
 from functools import partial

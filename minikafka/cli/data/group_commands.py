@@ -1,7 +1,5 @@
 """`minikafka groups`, which works with any Kafka cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence

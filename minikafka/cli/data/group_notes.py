@@ -1,7 +1,5 @@
 """The notes below the tables of `groups describe`: what the group has missed, and its likely causes."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from contextlib import closing, suppress

@@ -1,7 +1,5 @@
 """Asks the HTTP API for the likely causes that `status` counts and `groups describe` shows."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from urllib.parse import urlencode
 

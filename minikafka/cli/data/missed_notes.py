@@ -1,7 +1,5 @@
 """The lines with which a command names a group that has missed records."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from urllib.parse import urlencode
 

@@ -1,7 +1,5 @@
 """The positions of `groups reset --to` and `consume --from`: how they are read and explained."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Mapping, Sequence

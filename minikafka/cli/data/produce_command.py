@@ -1,7 +1,5 @@
 """`minikafka produce`, which works with any Kafka cluster."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import stat

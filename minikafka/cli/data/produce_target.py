@@ -1,7 +1,5 @@
 """The topic that `minikafka produce` writes to: which records it can take, and their partitions."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The schemas of `minikafka produce` and `consume`, from the REST API of any schema registry."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

@@ -3,8 +3,6 @@
 A format takes all fetched records of a partition at once, which saves a call for each record.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import repeat

@@ -5,8 +5,6 @@ So a record that breaks a known limit of its topic is sent alone, after all earl
 other refusal, the batch is halved until one record is left.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """`minikafka recover`: prints the records that brokers have set aside. It changes no file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reads the input of `minikafka produce` as it arrives."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import select

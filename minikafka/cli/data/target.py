@@ -1,7 +1,5 @@
 """Runs a command that uses Kafka's protocol, and so works with any Kafka cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """`minikafka topics`, which works with any Kafka cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 

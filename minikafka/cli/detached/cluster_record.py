@@ -1,7 +1,5 @@
 """Keeps the record of a started cluster current, from which commands take its addresses."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

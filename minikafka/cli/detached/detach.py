@@ -1,7 +1,5 @@
 """`minikafka up --detach` and `minikafka down`. The cluster runs in `detached_process.py`."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """The process of a detached cluster. It reads its request from stdin, and writes to its log."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import os

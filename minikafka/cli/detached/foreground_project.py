@@ -1,7 +1,5 @@
 """`minikafka up` in the foreground keeps a record, as a detached cluster does: within a project, or for its token."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import os

@@ -1,7 +1,5 @@
 """Lets a restart keep the ports that port 0 has chosen, because running applications still use them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """`minikafka ps` and `minikafka logs`."""
 
-from __future__ import annotations
-
 import os
 import sys
 from math import inf

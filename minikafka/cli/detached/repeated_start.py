@@ -1,7 +1,5 @@
 """Makes a detached cluster that already runs fit a new `up --detach`, without a loss of data."""
 
-from __future__ import annotations
-
 import re
 import sys
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The settings of `minikafka up`, in a form in which two starts can be compared."""
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Lets `up --detach` name the open addresses of a project before the cluster's process exists."""
 
-from __future__ import annotations
-
 import io
 from contextlib import redirect_stderr
 

@@ -1,7 +1,5 @@
 """A client of the HTTP API. It uses the standard library, which loads fast and uses no proxy."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The first connection of a command to a cluster, of which some brokers may be down."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Finds the broker of the container in which a command runs, as after `docker exec`."""
 
-from __future__ import annotations
-
 import os
 
 import psutil

@@ -1,7 +1,5 @@
 """The addresses that a project file declares, for commands that find no running cluster of the project."""
 
-from __future__ import annotations
-
 import os
 from contextlib import chdir
 from pathlib import Path

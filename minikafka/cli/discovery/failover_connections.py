@@ -9,8 +9,6 @@ broker looks the same, and must not be given up early. Three rules serve both:
 - A request that may be repeated gets a third of the timeout, and two thirds once that was too little.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable, Collection, Coroutine, Sequence

@@ -1,7 +1,5 @@
 """Tells which project's cluster has an address, and whether a command in this directory may change it."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Literal

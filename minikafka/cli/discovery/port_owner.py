@@ -1,7 +1,5 @@
 """Names the program that has a port which a cluster needs."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Collection
 

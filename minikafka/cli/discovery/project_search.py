@@ -1,7 +1,5 @@
 """Finds the file `minikafka.toml` that declares the cluster of the current directory."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

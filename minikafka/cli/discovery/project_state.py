@@ -9,8 +9,6 @@ foreground has a further folder, which exists only while it runs. Such a cluster
 cluster if it ignores the file.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 from collections.abc import Awaitable, Callable, Mapping

@@ -1,7 +1,5 @@
 """What `minikafka up --detach` asks for: as a message to the cluster, and as a command line."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Finds the token of an HTTP API or a schema registry, so that the user need not pass it on."""
 
-from __future__ import annotations
-
 import os
 from urllib.parse import quote, urlsplit
 

@@ -1,7 +1,5 @@
 """`minikafka bench run`: shows the progress of a sweep, prints its results and writes its reports."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence

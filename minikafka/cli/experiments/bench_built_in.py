@@ -1,7 +1,5 @@
 """The commands of the built-in experiments. Their options override settings in a TOML file."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Mapping, Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The work of each command of `minikafka bench`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any

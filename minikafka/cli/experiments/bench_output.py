@@ -1,7 +1,5 @@
 """Prints the results of an experiment: in short or in full on a terminal, and always in full in a pipe."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """`minikafka check`: find out what an application loses or repeats under faults."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import signal

@@ -1,7 +1,5 @@
 """The verdict of `minikafka check` for a terminal: the answer first, and as much detail as one screen holds."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile

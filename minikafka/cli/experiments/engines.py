@@ -1,7 +1,5 @@
 """Chooses whether the seeds of a command run on this machine or on a Dask cluster, and reports their failures."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.util import find_spec

@@ -1,7 +1,5 @@
 """`minikafka matrix`: what each setting can lose, duplicate or reorder under which fault."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """`minikafka broker`: one broker of a cluster that has one process per broker."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

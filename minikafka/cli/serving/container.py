@@ -1,7 +1,5 @@
 """The commands of the container image: `up --in-container`, and its health check."""
 
-from __future__ import annotations
-
 import os
 import socket
 from collections.abc import Callable, Mapping

@@ -5,8 +5,6 @@ container. Docker Engine's `host-gateway` is the address of its default bridge. 
 forwards `host.docker.internal` to loopback. A machine can have both, so the listener binds both.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Mapping
 from contextlib import suppress

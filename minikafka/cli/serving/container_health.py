@@ -6,8 +6,6 @@ next port may be that of a controller, or of another program. The HTTP API can b
 can be read-only, so the check asks on an abstract socket of Linux, which belongs to the container's network.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Finds the volume of a container on which the brokers keep their logs."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from pathlib import Path

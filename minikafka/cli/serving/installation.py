@@ -5,8 +5,6 @@ be gone or belong to another release. Importing them all would take seconds, so 
 their source code in memory instead.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import sys

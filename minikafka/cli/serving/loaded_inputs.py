@@ -1,7 +1,5 @@
 """Remembers with which `--input` the topics of a data folder were filled, so that only an edit gets a note."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Names the addresses of a cluster that other machines can reach, before it listens on them."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -4,8 +4,6 @@ The output becomes the log of a container or a CI job. A password from a variabl
 goes to a private file, to which the output refers through Kafka's FileConfigProvider (KIP-297).
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """`minikafka run`: a cluster for as long as a command runs."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 import tempfile

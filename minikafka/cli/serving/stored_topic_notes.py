@@ -1,7 +1,5 @@
 """Says why `--topic` or `--input` leaves an existing topic as it is, and how to apply it with the least loss."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 
 from msgspec import Struct

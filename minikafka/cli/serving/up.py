@@ -1,7 +1,5 @@
 """`minikafka up`: a cluster in the foreground."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """`--input` of `minikafka up` and `minikafka run`: records that topics have from the start."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Keeps the voters that `minikafka up` was asked for, or says how the cluster differs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from minikafka.cli.settings.up_options import UpOptions

@@ -1,7 +1,5 @@
 """Finds out whether a start would fail, while the cluster that it replaces is still running."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import io

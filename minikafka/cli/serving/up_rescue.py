@@ -1,7 +1,5 @@
 """The way back from a data folder that cannot start: importing its records into a new folder."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress

@@ -1,7 +1,5 @@
 """Creates the topics of `--topic` and `--input`, unless the folder of `--data` has them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 

@@ -3,8 +3,6 @@
 The name of a container does not exist here, and nothing publishes a port under another number.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager

@@ -4,8 +4,6 @@ A file is Kafka's own server.properties. It may have settings of parts that mini
 plugins and of other releases, so one line on stderr lists everything that has no effect.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Recognizes the configs whose change can cost records, so that no command changes them in passing."""
 
-from __future__ import annotations
-
 _PARTS_OF_NAMES = (
     "retention",
     "cleanup",

@@ -4,8 +4,6 @@ Kafka's own file and its images listen on all interfaces, which is right in a co
 it would open the cluster to the network, although clients get only the address `localhost`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Finds the paths outside of a repository that its project file makes `up` read or write."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

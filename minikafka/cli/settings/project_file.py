@@ -4,8 +4,6 @@ Its keys, their types and their limits are those of the options of `minikafka up
 means is checked later, in the same place as on the command line.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from decimal import Decimal

@@ -4,8 +4,6 @@ A server.properties and the variables of a container were written for Kafka, wit
 other releases, so their settings are only listed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from minikafka.cli.settings.up_options import LOG_DIR_CONFIGS

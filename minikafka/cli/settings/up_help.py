@@ -3,8 +3,6 @@
 `up_options.py` joins them with the names, types and defaults of its fields.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 _NODES_MAX = 10_000

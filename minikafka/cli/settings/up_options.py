@@ -4,8 +4,6 @@
 and the limits of each option.
 """
 
-from __future__ import annotations
-
 from annotationlib import Format, get_annotations
 from collections.abc import Mapping
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Installs click's script for tab completion in the user's shell."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

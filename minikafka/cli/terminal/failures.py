@@ -1,7 +1,5 @@
 """Exceptions that end a command with a message on stderr."""
 
-from __future__ import annotations
-
 import errno
 import sys
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Writes log messages to stderr, as `--log-level` asks. They can hold names and errors of clients."""
 
-from __future__ import annotations
-
 import logging
 import sys
 from contextlib import suppress

@@ -4,8 +4,6 @@ Names of topics and clients may hold control characters, which are escaped. Only
 for terminals import rich.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ It also guards the terminal: log messages can hold names and errors of clients, 
 has run out of memory would print a traceback for each request.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import os

@@ -4,8 +4,6 @@ rich's tables cut or break the cells that do not fit, but users copy them. Here,
 lines first. Then the table is split into several, and if even that is too wide, it is turned.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Allows and denies the operations of users."""
 
-from __future__ import annotations
-
 from minikafka.cluster.admin.controller import send_controller_request, wait_for_metadata_change
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits

@@ -4,8 +4,6 @@ The request goes to any broker, which forwards it. Kafka counterpart:
 org.apache.kafka.clients.admin.Admin.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """Moves the leadership of a partition, and so a coordinator, to a chosen broker."""
 
-from __future__ import annotations
-
 from minikafka.cluster.admin.controller import (
     TIMEOUT_S,
     explain_errors_from_lost_majority,

@@ -1,7 +1,5 @@
 """Resets the offsets of a group, as `kafka-consumer-groups.sh --reset-offsets` does."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Literal, NamedTuple
 

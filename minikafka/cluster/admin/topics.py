@@ -1,7 +1,5 @@
 """Creates, moves, compacts and deletes topics."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Changes the voters of a cluster's metadata quorum (KIP-853)."""
 
-from __future__ import annotations
-
 from minikafka.cluster.admin.controller import TIMEOUT_MS, send_controller_request
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.quorum_health import QuorumHealth

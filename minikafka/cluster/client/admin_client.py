@@ -5,8 +5,6 @@ so the same code works over TCP, within this process and in a simulation. Counte
 org.apache.kafka.clients.admin.Admin.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial

@@ -5,8 +5,6 @@ recognized by its content, and upper and lower case are the same in `sasl.mechan
 CommonClientConfigs, SaslConfigs, SslConfigs, ChannelBuilders.
 """
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Mapping
 from typing import Any

@@ -5,8 +5,6 @@ sends each request to the right one. It does not retry: call `describe_topics` a
 error. Counterpart: the network code of the Java clients.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ the connections between this project's own brokers. Counterparts: NetworkClient,
 and SaslClientAuthenticator of the Java client.
 """
 
-from __future__ import annotations
-
 import ssl
 import struct
 from collections import deque

@@ -6,8 +6,6 @@ Each fetch names the epoch of the last batch, so the leader reports a truncation
 Counterpart: the Java KafkaConsumer with assign().
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Literal, NamedTuple, cast

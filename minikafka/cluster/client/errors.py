@@ -1,7 +1,5 @@
 """The errors of this project's own clients, and the waits between their attempts."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 lazy import random
 

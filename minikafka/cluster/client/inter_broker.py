@@ -3,8 +3,6 @@
 DIVERGENCE(inter-broker-listener): brokers also replicate over this listener.
 """
 
-from __future__ import annotations
-
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
 from minikafka.cluster.client.errors import TlsRefused
 from minikafka.cluster.security.broker_link import LINK_MECHANISM

@@ -6,8 +6,6 @@ if the batch has certainly not been stored.
 Counterpart: the Java KafkaProducer.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress

@@ -4,12 +4,11 @@ By default, a key gets the same partition as from the Java clients. Counterparts
 BuiltInPartitioner, org.apache.kafka.common.utils.Utils.murmur2.
 """
 
-from __future__ import annotations
-
 import copy
 import inspect
 import json
 import struct
+from annotationlib import Format
 from collections import UserString
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
@@ -62,7 +61,7 @@ def encoding_in_caller[F: Callable[..., Any]](produce: F, argument_name: str) ->
 
     Generators, query sets and the serializers of models are code of the application.
     """
-    signature = inspect.signature(produce)
+    signature = inspect.signature(produce, annotation_format=Format.STRING)
 
     @wraps(produce)
     def encode_and_produce(*args: Any, **kwargs: Any) -> Any:

@@ -4,8 +4,6 @@ Kafka's `controller.quorum.bootstrap.servers` has no ids, so a new broker asks o
 for the quorum (KIP-853).
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 

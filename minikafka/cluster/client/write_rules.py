@@ -4,8 +4,6 @@ Such a record would be deleted at once, or be parted from the other records with
 functions do no I/O. Each returns the problem, and its caller adds the fix in its own terms.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Callable, Collection, Mapping, Sequence
 

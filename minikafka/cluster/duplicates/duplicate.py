@@ -1,7 +1,5 @@
 """A record that repeats an earlier one, and the words for its cause."""
 
-from __future__ import annotations
-
 from typing import Literal, TypeAlias
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """Finds the records that equal an earlier one, and gives each its reason."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from operator import attrgetter

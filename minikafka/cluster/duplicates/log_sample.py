@@ -1,7 +1,5 @@
 """Reads a bounded part of the leaders' logs, so that a summary is quick however large they are."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """Explains why keys are in more than one partition, by comparing their places with the hashes of clients. No I/O."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from math import log

@@ -1,7 +1,5 @@
 """Gives a broker that is down another port, release or config for its next start."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -3,8 +3,6 @@
 This module checks a call. The cluster's `Hosting` carries it out and publishes the fault.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping
 
 from minikafka import faults

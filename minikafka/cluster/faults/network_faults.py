@@ -1,7 +1,5 @@
 """`cluster.network`: the faults of links, on sockets and in a simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import TypeAlias
 

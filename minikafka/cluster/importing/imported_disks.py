@@ -4,8 +4,6 @@ The metadata is a snapshot in which the brokers are registered and lead the part
 finds the logs of its replicas on its disk, as after a restart.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import cast

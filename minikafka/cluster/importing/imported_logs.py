@@ -3,8 +3,6 @@
 The files are only read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.cluster.importing.partition_directories import PartitionDirectory

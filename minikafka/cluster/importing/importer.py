@@ -3,8 +3,6 @@
 The brokers start as if they had run before: with registrations, metadata and logs on their disks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TypeAlias
 

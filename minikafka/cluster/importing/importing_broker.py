@@ -4,8 +4,6 @@ The voters of a cluster run in processes of their own. Each of them imports the 
 finds the same topics, replicas and metadata, because nothing depends on time or randomness.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from msgspec.structs import replace

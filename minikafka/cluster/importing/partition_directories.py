@@ -5,8 +5,6 @@ the directories of deleted topics, and to replicas that it moves between log dir
 with `-delete`, `-stray` and `-future`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple

@@ -5,8 +5,6 @@ A running broker leaves files with other names: `.deleted` for segments that are
 ones. Indexes are not needed. Counterpart: LogLoader. KAFKA-6264.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from mmap import ACCESS_READ, mmap

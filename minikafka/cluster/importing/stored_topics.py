@@ -5,8 +5,6 @@ both are read. Counterparts: MetadataRecordSerde, TopicRecord, PartitionRecord, 
 RemoveTopicRecord. KIP-631.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Iterator
 

@@ -4,8 +4,6 @@ The configs of a cluster often come from the server.properties of one broker. So
 `listeners` and `advertised.listeners` are those of broker 1, and further brokers use higher ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import count, product
 

@@ -3,8 +3,6 @@
 A connection that waits is open, and the broker handles no request of it.
 """
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Iterable
 

@@ -5,8 +5,6 @@ has chosen could go to any other socket in the meantime. Reserving it with a bou
 out the programs that do not set SO_REUSEADDR.
 """
 
-from __future__ import annotations
-
 import errno
 from collections import deque
 from itertools import chain

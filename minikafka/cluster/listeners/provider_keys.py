@@ -3,8 +3,6 @@
 Counterparts: JwksFileVerificationKeyResolver, RefreshingHttpsJwks; KIP-768.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 from urllib.parse import urlsplit

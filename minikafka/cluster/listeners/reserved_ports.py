@@ -7,8 +7,6 @@ So a socket that never listens stays bound to the port.
 Only Linux lets a second socket listen there (SO_REUSEADDR). Elsewhere nothing is reserved.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from minikafka.broker.net.listening import bind_sockets, is_address

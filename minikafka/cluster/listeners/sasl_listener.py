@@ -5,8 +5,6 @@ decides which requests reach them. It also handles tokens that old clients send 
 around them (KIP-43).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from types import MappingProxyType

@@ -1,7 +1,5 @@
 """Protects the connections of a listener with TLS or SASL."""
 
-from __future__ import annotations
-
 import re
 import weakref
 from collections.abc import Callable, Collection, Mapping

@@ -4,8 +4,6 @@ Rules of this file
     hole-waits-for-copy: A damaged record is lost only when no other replica has a copy.
 """
 
-from __future__ import annotations
-
 from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership, below
 from minikafka.cluster.losses.ledger import merge_by_epoch
 from minikafka.cluster.losses.lost_batches import RangesByEpoch

@@ -3,8 +3,6 @@
 The log alone cannot show that a key was deleted, because compaction removes a tombstone in the end.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import TypeAlias
 

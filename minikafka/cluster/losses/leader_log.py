@@ -7,8 +7,6 @@ Rules of this file
         leader epoch are right.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The order of one partition's leaders, and what each replica had when they changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from minikafka.cluster.losses.causes import Cause, Standing, Succession, standings_with_isr

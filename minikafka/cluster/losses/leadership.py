@@ -1,7 +1,5 @@
 """What one leader has promised in one leader epoch."""
 
-from __future__ import annotations
-
 from collections import deque
 from copy import copy
 

@@ -1,7 +1,5 @@
 """The lost batches of one partition, and the ways in which a batch leaves that list."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from minikafka.core.base.ids import LeaderEpoch, ProducerId

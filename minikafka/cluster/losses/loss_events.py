@@ -1,7 +1,5 @@
 """Adds the losses of one partition to the history, without an event for each write of a replaced leader."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.cluster.losses.causes import Cause

@@ -9,8 +9,6 @@ records as well, the next start has nothing to compare them with, and says that 
 The structs are the stored format. Give a new field a default, and never change the meaning of one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Literal
 from uuid import UUID

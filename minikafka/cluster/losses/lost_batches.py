@@ -1,7 +1,5 @@
 """Turns the missing offsets of a leader's log into lost batches, and keeps their bytes up to a limit."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import NamedTuple, TypeAlias

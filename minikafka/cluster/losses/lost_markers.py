@@ -6,8 +6,6 @@ decides it a second time: a commit shows the records again, and an abort hides t
 A hole that has swallowed an abort marker also hides records: consumers extend that abort to the producer's next marker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Literal, NamedTuple
 

@@ -4,8 +4,6 @@ Rules of this file
     leader-decides-loss: A record is lost when a leader starts without it, and not before.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

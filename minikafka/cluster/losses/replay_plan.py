@@ -1,7 +1,5 @@
 """Decides which lost records of a topic are safe to write again, and what the topic needs to accept them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 

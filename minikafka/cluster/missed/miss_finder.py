@@ -1,7 +1,5 @@
 """Turns the gaps of a group's partitions into ranges of records, and decides which of them a wait excuses."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property, partial

@@ -1,7 +1,5 @@
 """`MissedRange`: records that a group has passed over or can no longer read."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal, TypeAlias

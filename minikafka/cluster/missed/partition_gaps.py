@@ -1,7 +1,5 @@
 """Finds the gaps of one group in one partition. They are computed for each question, because a seek back heals them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cached_property
 from math import inf

@@ -5,8 +5,6 @@ kernel releases the lock when the process ends. Counterparts:
 MetaPropertiesEnsemble, LogManager.lockLogDirs. KIP-858.
 """
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress

@@ -1,7 +1,5 @@
 """Lists the files of a data directory, also those behind symbolic links."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterator
 

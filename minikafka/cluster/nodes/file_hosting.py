@@ -4,8 +4,6 @@ The folder has a data directory `broker-N` for each broker, and `cluster.json` w
 start must know before a broker runs. A running cluster locks the folder.
 """
 
-from __future__ import annotations
-
 import errno
 import math
 from collections.abc import AsyncIterator, Callable

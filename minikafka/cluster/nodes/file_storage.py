@@ -14,8 +14,7 @@ Windows and macOS take `Orders-0` and `orders-0` for one directory, and Windows 
 device. Such a directory gets `+` before its name, which no topic has.
 """
 
-from __future__ import annotations
-
+import builtins
 import errno
 from collections.abc import Sequence
 
@@ -118,7 +117,7 @@ class FileStorage:
         file.size = position + len(data)
         return position
 
-    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+    def read(self, name: str, position: int, size: int) -> builtins.list[memoryview]:
         """Return a copy of a part of the file; see `Storage`.
 
         It is shorter if another program has cut the file.
@@ -211,7 +210,7 @@ class FileStorage:
             else:
                 fsync_directory(changed)
 
-    def list(self, prefix: str) -> list[str]:
+    def list(self, prefix: str) -> builtins.list[str]:
         """Return the sorted names with a prefix; fast if the prefix is a directory ending in `/`."""
         names = self._directories.get(prefix, {}) if prefix.endswith("/") else self._files
         return sorted(name for name in names if name.startswith(prefix))

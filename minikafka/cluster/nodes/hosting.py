@@ -4,8 +4,6 @@ By default all brokers run in this process and in the running loop. The simulato
 broker a machine of its own.
 """
 
-from __future__ import annotations
-
 import contextvars
 import uuid
 from collections.abc import Callable, Collection, Sequence

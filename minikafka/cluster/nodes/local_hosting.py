@@ -4,8 +4,6 @@ The faults act on the sockets, links and storages of this process. `SimHosting` 
 for simulated machines.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections import ChainMap
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Node: a broker with its dispatcher, its listeners and its place in the network."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Mapping
 from contextlib import suppress
 from functools import partial

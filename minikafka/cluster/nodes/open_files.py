@@ -1,7 +1,5 @@
 """The open files of the brokers, which share one budget of descriptors in a process."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from weakref import WeakSet
 

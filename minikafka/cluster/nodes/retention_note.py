@@ -6,8 +6,6 @@ deletes sooner than the default applies only to the start that gives it, because
 deleting after its option is gone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import inf
 

@@ -5,8 +5,6 @@ acknowledges the writes that have waited for it, and those with acks=1 are then 
 would get the news within a millisecond, so an unsafe producer would look safe.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """AsyncExistingCluster: the methods of `AsyncCluster` that any Kafka cluster can do, over TCP."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable, Coroutine, Mapping, Sequence

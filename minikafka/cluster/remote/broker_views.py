@@ -4,8 +4,6 @@ Each broker responds from the part of the metadata log that it has applied. A br
 keeps responding, and never learns that it was fenced or has lost its leaderships.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

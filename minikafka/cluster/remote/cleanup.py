@@ -1,7 +1,5 @@
 """Decides which topics and groups of an existing cluster belong to a test, and deletes them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager

@@ -4,8 +4,6 @@
 nothing else.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence

@@ -5,8 +5,6 @@ with its followers, and the markers of a transaction follow the response to its 
 raise no error: if a fault holds something back, the read that follows shows what consumers get.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress

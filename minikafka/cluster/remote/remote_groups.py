@@ -5,8 +5,6 @@ of a member that has left. So these waits rest on members, subscriptions, assign
 offsets, and on the time for which they have not changed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 
 from minikafka.cluster.remote.remote_reader import RemoteReader

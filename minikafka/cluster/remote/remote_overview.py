@@ -1,7 +1,5 @@
 """Reads the quorum, the topic configs and the log sizes of any Kafka cluster, for its overview."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import replace

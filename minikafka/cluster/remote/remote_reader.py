@@ -1,7 +1,5 @@
 """Reads topics and groups of any Kafka cluster for blocking callers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, cast
 

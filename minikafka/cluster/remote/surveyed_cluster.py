@@ -4,8 +4,6 @@ If the answers are equal, a lookup is one round of parallel requests. Otherwise 
 leader epochs of all topics, and the answers of the brokers that are behind do not count.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

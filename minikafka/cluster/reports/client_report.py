@@ -1,7 +1,5 @@
 """The lines of a report that say what each client did, and whether it is still connected."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypeAlias

@@ -1,7 +1,5 @@
 """The names that client libraries have for Kafka's settings, so that a cure works as it is printed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ Many clients share a `client.id`, so it proves nothing. Two connections belong t
 same member id or the same producer id and epoch, or if the history knows that one fetches for the consumer on the other.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterator, Mapping
 from contextlib import suppress
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The causes and cures of records that a group is sent again, in the words of the summary and of `trace`."""
 
-from __future__ import annotations
-
 from minikafka.broker.clients.handovers import Rewind
 from minikafka.core.base.words import format_client, format_member
 

@@ -1,7 +1,5 @@
 """The lines of a summary about writes that were stored twice, or that later ones have overtaken."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import takewhile

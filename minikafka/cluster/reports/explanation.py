@@ -1,7 +1,5 @@
 """The end of a summary: what the clients did, where the groups began, and the latest events."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from itertools import dropwhile
 

@@ -1,7 +1,5 @@
 """Collects the lines of a summary, for its text and for the views that show only the likely causes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from minikafka.cluster.brokers import Brokers

@@ -1,7 +1,5 @@
 """The lines of a summary about where each group began to read. `missed_report.py` has the records that it has missed."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 

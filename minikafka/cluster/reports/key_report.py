@@ -1,7 +1,5 @@
 """The lines of a summary about keys that are in more than one partition, and so have no order."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TypeAlias
 

@@ -1,7 +1,5 @@
 """Lines of a summary about lost records, delayed elections, short ISRs, failed logins and expired state."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 
 from minikafka.broker.clients.claims import Claim

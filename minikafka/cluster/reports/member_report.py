@@ -1,7 +1,5 @@
 """The lines of a report about the members of a group, and about what its rebalance waits for."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from math import ceil
 

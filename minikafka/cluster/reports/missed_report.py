@@ -1,7 +1,5 @@
 """The sentences with which every view names the records that a group has missed."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple

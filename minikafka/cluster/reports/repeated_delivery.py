@@ -4,8 +4,6 @@ A consumer drops what it has prefetched in an orderly rebalance, a pause or a se
 likely cause only with one of the facts in `broker/clients/handovers.py`.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from math import inf

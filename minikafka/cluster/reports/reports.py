@@ -1,7 +1,5 @@
 """`summary`: the report that failed waits and failed tests show."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 lazy from minikafka.cluster.brokers import Brokers

@@ -1,7 +1,5 @@
 """The beginning of a summary: the brokers, topics and groups, and the likely causes among the groups."""
 
-from __future__ import annotations
-
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.overview import Overview
 from minikafka.cluster.polling import Unknown

@@ -3,8 +3,6 @@
 Internal topics appear only if one of their partitions has no leader.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import takewhile

@@ -1,7 +1,5 @@
 """Accounts for the records in a leader's log that a read_committed consumer does not get."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -11,8 +11,6 @@ only between bytecodes, so both steps consist of built-in functions. Design note
 assumes of CPython.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections.abc import Callable

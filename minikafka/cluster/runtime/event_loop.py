@@ -3,8 +3,6 @@
 It ignores the event loop policy, reads the machine's clock, and uses real sockets and threads.
 """
 
-from __future__ import annotations
-
 from asyncio.base_events import _ipaddr_info  # type: ignore[attr-defined]
 from collections.abc import Callable
 from concurrent.futures import Executor

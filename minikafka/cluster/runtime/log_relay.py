@@ -5,8 +5,6 @@ The brokers never wait for it. A method of a cluster waits while the handlers ma
 its log records are there when it returns.
 """
 
-from __future__ import annotations
-
 import logging
 import sys
 import threading

@@ -1,7 +1,5 @@
 """Runs long work on the event loop of the brokers without stopping them."""
 
-from __future__ import annotations
-
 from minikafka.core.base.steps import Steps
 from minikafka.unpatched import asyncio
 

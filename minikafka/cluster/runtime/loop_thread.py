@@ -5,8 +5,6 @@ Rules of this file: `close_` runs on the same loop as `open_` and releases what 
 refused: it would wait for itself. So is a call from a forked process, which lacks the thread.
 """
 
-from __future__ import annotations
-
 import contextlib
 import warnings
 from collections.abc import Callable, Coroutine

@@ -4,8 +4,6 @@ Brokers keep the machine's time if a test freezes or moves its own, as brokers i
 OpenSSL and librdkafka keep it, too, so they would refuse certificates of another year.
 """
 
-from __future__ import annotations
-
 import time
 from types import BuiltinFunctionType
 

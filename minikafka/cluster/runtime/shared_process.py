@@ -4,8 +4,6 @@ The first such loop of a process starts a log relay and a guard for garbage coll
 one stops them. See docs/maintainers/design/0026-shared-process.md.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

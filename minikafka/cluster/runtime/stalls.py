@@ -1,7 +1,5 @@
 """Says where the thread of a blocked event loop is, so that nothing hangs in silence."""
 
-from __future__ import annotations
-
 import traceback
 from collections.abc import Sequence
 from functools import partial

@@ -4,8 +4,6 @@ Greenlets take turns in one thread. Brokers in a greenlet would stand still when
 a client that blocks in C, such as confluent-kafka.
 """
 
-from __future__ import annotations
-
 import _thread
 import selectors
 import sys

@@ -1,7 +1,5 @@
 """A timeout on the timers of a cluster."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -5,8 +5,6 @@ separate processes have only their configs in common, so they use the protocol a
 clients. Brokers in one process share a password that nothing else knows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed

@@ -1,7 +1,5 @@
 """The settings with which each Kafka client connects to a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, Literal, TypeAlias
 lazy import ssl

@@ -3,8 +3,6 @@
 DIVERGENCE(security-defaults): listeners get certificates and mechanisms that the configs lack.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 

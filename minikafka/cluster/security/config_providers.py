@@ -5,8 +5,6 @@ ConfigTransformer, EnvVarConfigProvider, FileConfigProvider, DirectoryConfigProv
 KIP-887, KIP-993.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Reads the options for Java in `KAFKA_OPTS`, and the JAAS file that they name."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping
 

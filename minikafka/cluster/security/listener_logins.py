@@ -5,8 +5,6 @@ public, so only then do listeners also accept unsigned OAuth tokens without bein
 JaasContext.loadServerContext.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from functools import cached_property

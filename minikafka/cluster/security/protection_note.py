@@ -5,8 +5,6 @@ one start that leaves out `--security` or `--user` would serve the records to an
 users or passwords, so such a start cannot be completed, and is refused.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

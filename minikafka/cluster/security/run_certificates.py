@@ -5,8 +5,6 @@ files are removed when the process ends. Brokers in several processes share a fo
 of them removes.
 """
 
-from __future__ import annotations
-
 import errno
 import weakref
 from collections.abc import Iterable

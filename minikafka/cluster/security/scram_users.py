@@ -5,8 +5,6 @@ begins with a mark, by which a later start tells them from the credentials of th
 thus reaches every broker, and disappears when an administrator sets another password.
 """
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from typing import TypeAlias

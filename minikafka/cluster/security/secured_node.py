@@ -1,7 +1,5 @@
 """A node whose listeners have TLS or SASL, for clients or for other brokers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.net.socket_server import Server

@@ -3,8 +3,6 @@
 OpenSSL names the check that failed. Users need the setting of Kafka that is wrong.
 """
 
-from __future__ import annotations
-
 import ssl
 
 _OTHER_HOST = (62, 64)

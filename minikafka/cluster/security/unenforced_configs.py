@@ -4,8 +4,6 @@ A config that Kafka enforces and minikafka cannot is refused. A config that no l
 effect in Kafka either, and gets a warning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 
 from minikafka.core.base.addresses import ClientListener

@@ -1,7 +1,5 @@
 """Gives a command the addresses of a cluster, for `cluster.service` and `minikafka run`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Skips the time until the members of a killed service expire, for its own clients only."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Container, Iterator
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The `ServiceHost` of a cluster in this process."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import NoReturn
 

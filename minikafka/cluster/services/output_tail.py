@@ -1,7 +1,5 @@
 """The end of what a service has printed."""
 
-from __future__ import annotations
-
 from minikafka.cluster.runtime.system_threads import new_lock
 from minikafka.core.base.words import escape_control_characters, without_colours
 

@@ -1,7 +1,5 @@
 """`Service` and `AsyncService`, which `cluster.service` returns."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from typing import Self

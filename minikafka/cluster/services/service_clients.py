@@ -1,7 +1,5 @@
 """Finds the group members and transactional producers that belong to a service."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Iterator
 from contextlib import contextmanager, suppress
 

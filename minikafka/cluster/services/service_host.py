@@ -1,7 +1,5 @@
 """What a service needs from its cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Coroutine
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any, NamedTuple, NoReturn

@@ -1,7 +1,5 @@
 """One start of a service: its processes, and the thread that reads their output."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

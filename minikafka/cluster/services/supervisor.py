@@ -1,7 +1,5 @@
 """What lasts for the whole block of a service: its command, its folder and its output."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 

@@ -4,8 +4,6 @@ The first service starts it, and it lasts as long as one is running. It is neith
 nor in its session, so a signal to the owner's group misses it, and so does a test that counts its children.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import sys

@@ -3,8 +3,6 @@
 So the changes of one fixture can stay while the earlier ones of a test or of another fixture are undone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 

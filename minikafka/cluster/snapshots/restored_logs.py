@@ -6,8 +6,6 @@ Empty batches, as compaction leaves them, take the offsets of the undone records
 of the client's own group and transactional id stay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 
 from msgspec.structs import replace

@@ -10,8 +10,6 @@ Kafka's clients ignore metadata with an older leader epoch (KIP-320), and a prod
 belong to two producers.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterable, Mapping
 

@@ -8,8 +8,6 @@ This undoes records, offsets, groups, transactions and new topics. `can_restore_
 is false after any other change, and `restoring` then restarts the brokers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from operator import attrgetter
 

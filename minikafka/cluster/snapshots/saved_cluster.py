@@ -1,7 +1,5 @@
 """The content of a cluster snapshot, and how two states of a cluster differ."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, TypeAlias
 

@@ -4,8 +4,6 @@ The brokers cannot tell such a consumer from an application that was slow to sta
 removes the commits of both, and gives them back to the one that commits or joins again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner

@@ -1,7 +1,5 @@
 """Opens the `data` folder of a cluster, and gives the brokers what it remembers."""
 
-from __future__ import annotations
-
 from minikafka.cluster.brokers import Brokers, initial_voters
 from minikafka.cluster.losses.loss_file import LossFile
 from minikafka.cluster.nodes.file_hosting import StoredCluster

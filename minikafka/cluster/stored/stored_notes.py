@@ -1,7 +1,5 @@
 """Explains where stored data overrides the options of a later start."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 
 from minikafka.broker.broker import Broker

@@ -1,7 +1,5 @@
 """Starts a cluster again from the files in its `data` folder."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 

@@ -5,8 +5,6 @@ become due, so that its consequences get deadlines of their own: a session ends,
 rebalances, and the rebalance has a timeout.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any

@@ -3,8 +3,6 @@
 With Kafka's own defaults, nearly every test of a consumer or of a failure would wait for seconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 

@@ -5,8 +5,6 @@ stop if the test freezes `time.monotonic`. While a probe waits, the thread notes
 the loop's thread stands.
 """
 
-from __future__ import annotations
-
 import linecache
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """The steps of a record in each group: the members that it was sent to, and its commit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import NamedTuple

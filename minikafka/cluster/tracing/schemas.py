@@ -1,7 +1,5 @@
 """Decodes keys and values with the schemas in the topic `_schemas`. The registry itself need not run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.cluster.views.fetched_records import delivered_records

@@ -1,7 +1,5 @@
 """Puts the histories of the matching records together, in steps between which the brokers can run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Decides which records a trace is about."""
 
-from __future__ import annotations
-
 import json
 import re
 from contextlib import suppress

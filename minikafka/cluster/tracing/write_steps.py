@@ -1,7 +1,5 @@
 """The steps of a record in its log: the write, its transaction, its loss and its duplicates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal, TypeAlias
 

@@ -1,7 +1,5 @@
 """Finds the parts of a list of groups or transactions that no running broker can supply."""
 
-from __future__ import annotations
-
 from minikafka.cluster.views.committed_logs import CommittedLogs
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.observe import ClusterView

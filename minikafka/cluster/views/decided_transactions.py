@@ -4,8 +4,6 @@ A producer gets its response when the decision is committed in `__transaction_st
 follow, and only they move the last stable offset.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import NamedTuple

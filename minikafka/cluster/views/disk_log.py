@@ -4,8 +4,6 @@ A broker's former process does not show what its disk holds: a power loss drops 
 disk can be replaced. Unlike a start, this module verifies no checksum and repairs nothing.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from typing import NamedTuple

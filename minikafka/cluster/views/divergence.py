@@ -5,8 +5,6 @@ Rules of this file
         committed offsets in the truncations that follow it, without those of an earlier election.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Reversible
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """`cluster.events`: the history as tests read it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import overload
 

@@ -4,8 +4,6 @@ Functions without I/O. Kafka counterpart:
 org.apache.kafka.clients.consumer.internals.CompletedFetch; KIP-98.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import make_dataclass
 from itertools import chain

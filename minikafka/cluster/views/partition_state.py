@@ -4,8 +4,6 @@
 org.apache.kafka.clients.consumer.ConsumerRecord.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, TypeAlias

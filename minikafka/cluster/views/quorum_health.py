@@ -4,8 +4,6 @@ The explanation is shown in Python, on the command line and over HTTP, so its ad
 that all three have in common.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from minikafka.cluster.views.observe import ClusterView

@@ -1,7 +1,5 @@
 """Lets a predicate call `records` again and again, while each batch is decoded only once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 lazy from minikafka.cluster.views.fetched_records import consumer_records

@@ -3,8 +3,6 @@
 These waits raise no error. They end at once if a fault keeps the brokers from catching up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.cluster.brokers import Brokers

@@ -4,8 +4,6 @@ Each function returns a `Condition` for `polling.py`. It works for a cluster of 
 Kafka cluster over TCP.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from inspect import isawaitable
 from typing import NamedTuple, Protocol

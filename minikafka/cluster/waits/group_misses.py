@@ -1,7 +1,5 @@
 """Finds the records that a group has missed, for views."""
 
-from __future__ import annotations
-
 from math import inf
 
 from minikafka.cluster.brokers import Brokers

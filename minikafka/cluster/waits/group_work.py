@@ -3,8 +3,6 @@
 The partitions come from subscriptions and offset requests, and the positions from the history in `broker/clients/`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 

@@ -3,8 +3,6 @@
 docs/maintainers/design/0037-clients.md explains what the brokers can know, and what they cannot.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from enum import Enum, auto

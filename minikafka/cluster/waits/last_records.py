@@ -1,7 +1,5 @@
 """The last records and deletions of a topic, for the message of a wait for records that has timed out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import ceil
 

@@ -5,8 +5,6 @@ if the topic is large. A partition is read again only if the records that were r
 changed: after a leader election, compaction, or the deletion of old records.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """How waits and reports read logs, in a cluster of this process and in any Kafka cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 

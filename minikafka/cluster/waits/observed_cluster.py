@@ -1,7 +1,5 @@
 """The view of a cluster in this process that waits and failure messages read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cache
 

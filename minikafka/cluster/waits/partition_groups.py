@@ -3,8 +3,6 @@
 A description of each group would also read all its other partitions, of which there can be thousands.
 """
 
-from __future__ import annotations
-
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.views.committed_logs import CommittedLogs
 from minikafka.cluster.waits.local_groups import LocalGroups

@@ -1,7 +1,5 @@
 """Addresses of brokers: as text, and the listeners that clients connect to."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

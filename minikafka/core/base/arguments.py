@@ -4,8 +4,6 @@ Requests inside of this process are objects. Without the check, `partitions="3"`
 broker, which expects the types that a decoder returns.
 """
 
-from __future__ import annotations
-
 from annotationlib import Format, get_annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import wraps

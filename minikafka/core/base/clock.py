@@ -6,8 +6,6 @@ keeps the cluster itself alive: heartbeats and sessions of brokers, elections, r
 days of steady time would need a million heartbeats.
 """
 
-from __future__ import annotations
-
 import contextvars
 from collections.abc import Callable
 from typing import Any, Protocol

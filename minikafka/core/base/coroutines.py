@@ -1,7 +1,5 @@
 """Runs a coroutine without an event loop."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The result type of the pure state machines, and the time that they get."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Literal
 

@@ -4,8 +4,6 @@
 to Produce and Fetch must leave in the same turn in which their condition becomes true.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from minikafka.core.base.errors import BrokerBug, KafkaError

@@ -4,8 +4,6 @@ Only `broker/apis/dispatch.py` turns a `KafkaError` into a response. Counterpart
 org.apache.kafka.common.protocol.Errors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import IntEnum
 from types import MappingProxyType

@@ -4,8 +4,6 @@ Each function matches all reasons of one type and has no default case, so mypy r
 without words as a missing return statement.
 """
 
-from __future__ import annotations
-
 from typing import Literal, TypeAlias, get_args
 
 BrokerReason: TypeAlias = Literal[

@@ -5,8 +5,6 @@ happened, `reason` is a word that tests compare, and `str` gives one sentence. `
 the words for each reason, and docs/reference/events.md lists every kind and reason.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import ClassVar
 

@@ -4,8 +4,6 @@ minikafka is on no package index, so the advice names the packages of an extra, 
 `minikafka[extra]`.
 """
 
-from __future__ import annotations
-
 import sys
 from importlib.util import find_spec
 from pathlib import Path

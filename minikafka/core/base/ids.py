@@ -4,8 +4,6 @@ The types are aliases, not NewTypes: constructor calls are too slow for the arit
 hot path (docs/maintainers/design/0001).
 """
 
-from __future__ import annotations
-
 import uuid
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from functools import lru_cache

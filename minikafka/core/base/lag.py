@@ -1,7 +1,5 @@
 """The lag of a group over several partitions, which every view computes in the same way."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 

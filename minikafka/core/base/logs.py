@@ -5,8 +5,6 @@ the application holds while it configures logging. A handler may write to Kafka,
 do none of that. While they share a process with an application, a relay does it for them.
 """
 
-from __future__ import annotations
-
 import logging
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Applies the changes between two mappings, or two tuples, to a third one."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 

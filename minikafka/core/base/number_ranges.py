@@ -1,7 +1,5 @@
 """A set of whole numbers whose memory grows with its gaps, not with its size."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 

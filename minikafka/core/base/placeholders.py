@@ -1,7 +1,5 @@
 """Placeholders such as `{address}` in arguments, variables, files and commands."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from difflib import get_close_matches

@@ -3,8 +3,6 @@
 Libraries such as freezegun, pandas, numpy and tomlkit return subclasses, which msgspec refuses.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any

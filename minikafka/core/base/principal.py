@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.common.security.auth.KafkaPrincipal.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 USER_TYPE = "User"

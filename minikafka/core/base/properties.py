@@ -1,7 +1,5 @@
 """Parses and writes the format of java.util.Properties, which Kafka's brokers, clients and tools read."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ tests/contract/test_release_rules.py compares them with the real brokers. A rule
 level controls is in `core/wire/releases.py` instead.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 

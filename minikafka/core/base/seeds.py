@@ -4,8 +4,6 @@ Each use has its own generator, seeded with `<seed>:<name>`, so that a new use d
 the numbers of the others.
 """
 
-from __future__ import annotations
-
 import random
 import uuid
 from typing import TypeAlias

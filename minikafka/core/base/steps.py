@@ -4,8 +4,6 @@ A generator does such work: it yields after each step of about a millisecond, an
 result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 type Steps[T] = Generator[None, None, T]

@@ -1,7 +1,5 @@
 """The story of a record: sentences with their times. Each command chooses its own steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from operator import itemgetter
 from typing import TypeAlias

@@ -1,7 +1,5 @@
 """Decodes the text files of users, which are UTF-8 with or without a byte order mark."""
 
-from __future__ import annotations
-
 
 class NotUtf8(ValueError):
     """A file has another encoding, or is not text."""

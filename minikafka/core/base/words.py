@@ -1,7 +1,5 @@
 """Formats counts, lists and user-supplied text for messages and reports."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 

@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.metadata.authorizer.StandardAuthorizer.configure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec import Struct

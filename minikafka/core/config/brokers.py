@@ -5,8 +5,6 @@ are accepted and described so that configs and tools for Kafka work. Counterpart
 kafka.server.KafkaConfig; kafka.server.DynamicBrokerConfig (KIP-226).
 """
 
-from __future__ import annotations
-
 from minikafka.core.config.keys import parse_config_key_table
 
 _TABLE = """

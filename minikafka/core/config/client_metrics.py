@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.server.metrics.ClientMetricsConfigs; KIP-714.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from minikafka.core.base.regex.java_pattern import JavaPattern, UnsupportedPattern

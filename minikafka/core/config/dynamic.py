@@ -5,8 +5,6 @@ config. Messages are Kafka's own. Counterparts: kafka.server.DynamicBrokerConfig
 DynamicThreadPool; org.apache.kafka.storage.internals.log.LogCleaner; KIP-226.
 """
 
-from __future__ import annotations
-
 from minikafka.core.config.keys import ConfigError
 from minikafka.core.config.values import BrokerConfig
 lazy from minikafka.core.config.listeners import client_listeners

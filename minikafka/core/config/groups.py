@@ -4,8 +4,6 @@ A group that does not set a config uses the broker's. Counterpart:
 org.apache.kafka.coordinator.group.GroupConfig; KIP-848, KIP-932.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import lru_cache

@@ -4,8 +4,6 @@ Error messages are Kafka's own. Counterpart: org.apache.kafka.common.config.Conf
 (dynamic broker configs).
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ through a proxy or to the mapped port of a container. Error messages are Kafka's
 org.apache.kafka.network.SocketServerConfigs, AbstractKafkaConfig; kafka.server.KafkaConfig; KIP-103.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

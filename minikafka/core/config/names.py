@@ -5,8 +5,6 @@ a warning. It refuses unknown topic configs. Counterpart:
 org.apache.kafka.common.config.AbstractConfig.logUnused.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from difflib import get_close_matches

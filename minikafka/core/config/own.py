@@ -1,7 +1,5 @@
 """The broker configs that minikafka has in addition to Kafka's."""
 
-from __future__ import annotations
-
 from minikafka.core.config.keys import parse_config_key_table
 
 # System properties of Java. The command line takes them from KAFKA_OPTS.

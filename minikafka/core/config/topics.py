@@ -7,8 +7,6 @@ ServerTopicConfigSynonyms.
 rejects the topic configs that this release lacks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 from types import MappingProxyType

@@ -4,8 +4,6 @@ DIVERGENCE(configs-without-effect): tiered storage, plugins, metrics, and the
 threads and buffers of Kafka's brokers.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType

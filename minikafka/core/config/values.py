@@ -9,8 +9,6 @@ Error messages are Kafka's own. Counterparts: kafka.server.KafkaConfig.validateV
 GroupCoordinatorConfig.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from types import MappingProxyType

@@ -6,8 +6,6 @@ Counterpart: CoordinatorMetadataImage, Assignment, Utils.computeTopicHash, Utils
 KIP-848, KIP-1101.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias

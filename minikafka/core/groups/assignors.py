@@ -7,8 +7,6 @@ Counterpart: ConsumerGroupPartitionAssignor, RangeAssignor, UniformAssignor and 
 SimpleAssignor. KIP-848, KIP-932.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias

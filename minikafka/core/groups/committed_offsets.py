@@ -4,8 +4,6 @@ Counterpart: OffsetMetadataManager, OffsetExpirationConditionImpl. KIP-98, KIP-2
 KIP-447, KIP-496.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter

@@ -5,8 +5,6 @@ Counterpart: ConsumerProtocol, ConsumerProtocolSubscription, ConsumerProtocolAss
 KIP-881.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable
 from typing import NamedTuple

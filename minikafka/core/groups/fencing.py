@@ -4,8 +4,6 @@ Counterpart: consumerGroupFenceMembers, shareGroupFenceMember and streamsGroupFe
 GroupMetadataManager, and their timeouts. KIP-848, KIP-932, KIP-1071.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment

@@ -5,8 +5,6 @@ partition. KafkaError rejects a whole request.
 Counterpart: the request and response classes that GroupCoordinatorShard takes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple, TypeAlias
 

@@ -11,8 +11,6 @@ There are two replays of the offsets. Decisions use all written records, and res
 committed ones. So no client reads an offset that a failover could remove (G4).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 

@@ -6,8 +6,6 @@ conversely. Counterpart: GroupMetadataManager.convertToConsumerGroup, convertToC
 ConsumerGroup.fromClassicGroup, ClassicGroup.fromConsumerGroup. KIP-848.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 
 from minikafka.core.base.decisions import Moment

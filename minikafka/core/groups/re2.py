@@ -11,8 +11,6 @@ Rules of this file
     An expression has limits that re2j lacks, because a broker waits while it matches.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 from msgspec.structs import replace
 

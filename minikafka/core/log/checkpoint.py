@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.server.common.CheckpointFile.
 """
 
-from __future__ import annotations
-
 from minikafka.core.log.storage import Storage
 
 TEMPORARY_SUFFIX = ".tmp"

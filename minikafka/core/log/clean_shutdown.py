@@ -6,8 +6,6 @@ CleanShutdownFileHandler, with its file name and fields, and recovery-point-offs
 replication-offset-checkpoint. KIP-966.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

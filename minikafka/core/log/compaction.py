@@ -11,8 +11,6 @@ Rules of this file
         removes them nor lets them supersede others.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from operator import itemgetter

@@ -5,8 +5,6 @@ under the same name. A user can also put the directory of one partition in the p
 a third line names the partition; Kafka ignores it. Counterpart: PartitionMetadataFile. KIP-516.
 """
 
-from __future__ import annotations
-
 import re
 from uuid import UUID
 

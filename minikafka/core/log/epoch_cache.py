@@ -11,8 +11,6 @@ Rules of this file
         yet.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 

@@ -7,8 +7,7 @@ Rules of this file
     no-write-after-failure: Nothing is written after a failed write.
 """
 
-from __future__ import annotations
-
+import builtins
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any
@@ -47,7 +46,7 @@ class FailStopStorage:
         except OSError as error:
             raise self._mark_failed(error) from error
 
-    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+    def read(self, name: str, position: int, size: int) -> builtins.list[memoryview]:
         """See `Storage`."""
         pieces: list[memoryview] = self._call_and_stop_on_os_error(self._storage.read, name, position, size)
         return pieces
@@ -77,7 +76,7 @@ class FailStopStorage:
         """See `Storage`."""
         self._call_and_stop_on_os_error(self._storage.delete_all, names)
 
-    def list(self, prefix: str) -> list[str]:
+    def list(self, prefix: str) -> builtins.list[str]:
         """See `Storage`."""
         names: list[str] = self._call_and_stop_on_os_error(self._storage.list, prefix)
         return names

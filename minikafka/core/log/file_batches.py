@@ -1,7 +1,5 @@
 """Finds the record batches in a file, a part of it at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.core.base.errors import KafkaError

@@ -3,8 +3,6 @@
 Recomputes from the batches the state that the log maintains incrementally.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from minikafka.core.base.errors import BrokerBug

@@ -5,8 +5,6 @@ consumers read them. Records leave memory in the order in which they were append
 that reads old records does not displace the new ones. Kafka leaves this to the page cache.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Protocol

@@ -4,8 +4,6 @@ The records below the stored high watermark still count as committed, and so do 
 A broker stores its high watermarks periodically, and at a clean shutdown. Counterpart: LogLoader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -14,8 +14,6 @@ snapshots. So this module tracks the offsets at which Kafka would have one. Coun
 UnifiedLog.rebuildProducerState, ProducerStateManager.truncateAndReload.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

@@ -96,8 +96,6 @@ Rules of this file
         checks.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from copy import copy

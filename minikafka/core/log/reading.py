@@ -1,7 +1,5 @@
 """The reading side of a partition's log. Counterpart: LocalLog.read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition

@@ -12,8 +12,6 @@ Rules of this file
     corrupt-tail-removed: A torn or corrupt batch is removed, with everything after it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import TypeAlias
 

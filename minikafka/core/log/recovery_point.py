@@ -12,8 +12,6 @@ have several entries. The last one is Kafka's, and Kafka uses only that one. Tho
 batch each, or the last marker, with an offset delta of -1. Counterpart: ProducerStateManager.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 

@@ -7,8 +7,6 @@ Rules of this file
     damage-keeps-offsets: Damage changes neither the log end offset nor the leader epochs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import chain, islice, takewhile

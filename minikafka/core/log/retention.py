@@ -4,8 +4,6 @@ Rules of this file
     delete-committed-only: Retention deletes only committed records.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from minikafka.core.base.ids import Offset

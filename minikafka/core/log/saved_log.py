@@ -5,8 +5,6 @@ and gets the high watermark from other replicas. Kafka stores parts of this stat
 files and producer snapshots.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

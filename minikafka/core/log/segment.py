@@ -5,8 +5,6 @@ that are partly in their files, with Kafka's sparse indexes. Counterpart:
 org.apache.kafka.storage.internals.log.LogSegment.
 """
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator

@@ -8,8 +8,6 @@ Layout (big endian): in `.index` the offset i32, relative to the base offset, an
 i32; in `.timeindex` the timestamp i64 and the relative offset i32.
 """
 
-from __future__ import annotations
-
 import struct
 from bisect import bisect_left, bisect_right
 from typing import NamedTuple

@@ -5,8 +5,6 @@ epochs and watermarks. `stored_segments` extends this for logs that do not fit i
 Counterpart: org.apache.kafka.storage.internals.log.LogSegments, LocalLog.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from copy import copy

@@ -13,8 +13,6 @@ Rules of this file
         a log.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

@@ -6,8 +6,7 @@ like paths: `<topic>-<partition>/<file>`. Counterpart:
 org.apache.kafka.common.record.FileRecords.
 """
 
-from __future__ import annotations
-
+import builtins
 from array import array
 from bisect import bisect_right
 from collections import Counter
@@ -29,7 +28,7 @@ class Storage(Protocol):
         """Append `data` to the file, created if missing; return the position where it starts."""
         ...
 
-    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+    def read(self, name: str, position: int, size: int) -> builtins.list[memoryview]:
         """Return up to `size` bytes from `position` on, in pieces; fewer at the file's end."""
         ...
 
@@ -57,7 +56,7 @@ class Storage(Protocol):
         """Delete files of one directory, in this order. A power loss in the next second may bring the last ones back."""
         ...
 
-    def list(self, prefix: str) -> list[str]:
+    def list(self, prefix: str) -> builtins.list[str]:
         """Return the names of the files that start with `prefix`, sorted."""
         ...
 
@@ -157,7 +156,7 @@ class MemoryStorage:
             self.piece_count += 1
         return position
 
-    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+    def read(self, name: str, position: int, size: int) -> builtins.list[memoryview]:
         """Return views of the appended buffers; see `Storage`."""
         file = self._files.get(name)
         if file is None or position >= file.size or size <= 0:
@@ -229,7 +228,7 @@ class MemoryStorage:
         for name in names:
             self.delete(name)
 
-    def list(self, prefix: str) -> list[str]:
+    def list(self, prefix: str) -> builtins.list[str]:
         """Return sorted names; fast for a whole directory, a prefix that ends with `/`."""
         names = self._directories.get(prefix, {}) if prefix.endswith("/") else self._files
         return sorted(name for name in names if name.startswith(prefix))

@@ -5,8 +5,6 @@ read_committed consumers. So one more file has a line for each `.txnindex`, with
 and its CRC. It exists without any `.txnindex`, too, because a missing file proves nothing.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -12,8 +12,6 @@ Rules of this file
         since, or has other records; the broker then leaves every ISR and ELR (KIP-966).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from minikafka.core.base.ids import METADATA_PARTITION, TopicId

@@ -5,8 +5,6 @@ sparse indexes, and check them: a damaged batch is an error to the reader. Count
 LogSegment.read, LogSegment.translateOffset.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ They have indexes, and recovery points from which a start reads the log. Counter
 LogSegments, ProducerStateManager.takeSnapshot.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import Offset
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.log_memory import LogMemory

@@ -6,8 +6,6 @@ committed record, which Kafka's `replication-offset-checkpoint` lacks. Counterpa
 ReplicaManager.checkpointHighWatermarks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

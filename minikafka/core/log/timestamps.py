@@ -4,8 +4,6 @@ Counterparts: UnifiedLog.fetchOffsetByTimestamp, LogSegment.findOffsetByTimestam
 KIP-79, KIP-734.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

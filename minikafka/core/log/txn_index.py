@@ -8,8 +8,6 @@ Invariant: below `first_unstable` every transaction has ended, and its marker is
 a producer snapshot that the log has loaded.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable
 

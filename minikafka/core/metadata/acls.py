@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.controller.AclControlManager, and the checks of kafka.server.AclApis.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from msgspec import Struct

@@ -12,8 +12,6 @@ Rules of this file
     isr-of-live-brokers: The new ISR contains only live replicas, in their current registration.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.decisions import Cause, Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId

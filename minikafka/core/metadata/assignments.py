@@ -9,8 +9,6 @@ Rules of this file
         target replicas if it lowers the replication factor.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec import Struct

@@ -5,8 +5,6 @@ has no part in that. Messages are Kafka's own. Counterparts: kafka.server.Config
 org.apache.kafka.server.config.DynamicBrokerConfig; KIP-226.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ Counterpart: org.apache.kafka.controller.ClientQuotaControlManager, ClientQuotas
 Brokers apply the quotas in `core/quotas/`.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Iterable, Mapping, Sequence

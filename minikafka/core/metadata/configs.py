@@ -5,8 +5,6 @@ ControllerConfigurationValidator, org.apache.kafka.controller.ConfigurationContr
 KIP-339.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple

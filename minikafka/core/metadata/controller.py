@@ -18,8 +18,6 @@ metadata log, so a new controller starts a new session for each unfenced broker.
 org.apache.kafka.controller.BrokerHeartbeatManager; KIP-631.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Collection, Sequence
 

@@ -5,8 +5,6 @@ An error of the whole request is raised as KafkaError. Counterpart: the request 
 classes that QuorumController takes.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable
 from enum import IntEnum

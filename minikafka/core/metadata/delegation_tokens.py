@@ -5,8 +5,6 @@ Only the ids of tokens are stored: the HMAC, with which clients log in, follows 
 org.apache.kafka.controller.DelegationTokenControlManager, DelegationTokenManager.
 """
 
-from __future__ import annotations
-
 import hmac
 from base64 import b64encode
 from collections.abc import Callable, Collection, Iterable

@@ -3,8 +3,6 @@
 Counterpart: kafka.server.ControllerApis.deleteTopics; KIP-516.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from minikafka.core.base.decisions import Decision

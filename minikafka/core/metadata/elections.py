@@ -5,8 +5,6 @@ ReplicationControlManager.electLeaders, maybeBalancePartitionLeaders, maybeElect
 KIP-183, KIP-460, KIP-966.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
 

@@ -4,8 +4,6 @@ Counterpart: org.apache.kafka.controller.FeatureControlManager, Feature, Metadat
 KIP-778, KIP-1022.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import IntEnum
 

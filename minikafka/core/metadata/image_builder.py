@@ -5,8 +5,6 @@ The cost is therefore that of one copy, however many records there are. Counterp
 methods of org.apache.kafka.image.*Delta.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from operator import attrgetter
 from typing import Any

@@ -19,8 +19,6 @@ Rules of this file
         one in the ELR, no other replica becomes leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Describes a decision of the controller as events. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.core.base.decisions import Cause

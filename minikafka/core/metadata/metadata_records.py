@@ -8,8 +8,6 @@ DIVERGENCE(metadata-record-bytes): Kafka uses generated messages; only minikafka
 this metadata log.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Iterable
 from functools import lru_cache

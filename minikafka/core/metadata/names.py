@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.common.internals.Topic.
 """
 
-from __future__ import annotations
-
 import re
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

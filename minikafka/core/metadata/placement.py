@@ -7,8 +7,6 @@ that is passed in. Counterpart: org.apache.kafka.metadata.placement.StripedRepli
 (racks), KIP-455.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -6,8 +6,6 @@ ends with the record that adds the last of them to the ISR
 Counterpart: the reassignment parts of ReplicationControlManager; KIP-455, KIP-860.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from msgspec import Struct

@@ -4,8 +4,6 @@ Only keys that are derived from the salted password are stored (RFC 5802). Count
 org.apache.kafka.controller.ScramControlManager, ScramImage.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ A snapshot is therefore applied like a log, record by record. Counterparts: Imag
 write methods of org.apache.kafka.image.*, MetadataDelta.finishSnapshot. KIP-630.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec.structs import asdict, astuple

@@ -6,8 +6,6 @@ org.apache.kafka.controller.ReplicationControlManager, kafka.server.ControllerAp
 KIP-195, KIP-516, KIP-525.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -4,8 +4,6 @@
 org.apache.kafka.raft.internals.RecordsIterator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from msgspec import Struct

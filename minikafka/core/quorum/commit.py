@@ -11,8 +11,6 @@ Rules of this file
         5.4.2; KAFKA-12619).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from minikafka.core.base.ids import BrokerId, Offset

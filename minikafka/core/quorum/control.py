@@ -5,8 +5,6 @@ LeaderChangeMessage.json, VotersRecord.json, KRaftVersionRecord.json, SnapshotHe
 SnapshotFooterRecord.json. KIP-595, KIP-630, KIP-853.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator, Sequence
 from enum import IntEnum

@@ -4,8 +4,6 @@ They are in the order in which they happened. The driver reports each response, 
 back to the machine.
 """
 
-from __future__ import annotations
-
 from typing import TypeAlias
 
 from msgspec import Struct

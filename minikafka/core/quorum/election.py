@@ -11,8 +11,6 @@ Rules of this file
         (KAFKA-17641).
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Sequence
 from typing import NamedTuple

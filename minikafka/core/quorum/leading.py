@@ -4,8 +4,6 @@ Pure. Counterpart: org.apache.kafka.raft.LeaderState. KIP-595, KIP-853; KAFKA-15
 (check-quorum).
 """
 
-from __future__ import annotations
-
 import uuid
 from collections import deque
 from typing import TypeAlias

@@ -5,8 +5,6 @@ not hold if a voter has a new directory: with one voter that is behind, it forms
 these records. Kafka's static quorum accepts this loss: DIVERGENCE(best-copy).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.core.base.ids import BrokerId

@@ -18,8 +18,6 @@ Rules of this file
         them.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Callable, Iterable, Sequence
 

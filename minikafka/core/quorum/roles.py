@@ -5,8 +5,6 @@ org.apache.kafka.raft.QuorumState, EpochState and its implementations. KIP-595, 
 prospective role).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import Enum
 from types import MappingProxyType

@@ -14,8 +14,6 @@ is that of partitions (KIP-101, KIP-279), applied in Fetch (KIP-595). Counterpar
 ReplicatedLog.validateOffsetAndEpoch.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import insort
 from collections.abc import Iterable, Sequence

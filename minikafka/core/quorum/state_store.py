@@ -4,8 +4,6 @@ Counterpart: org.apache.kafka.raft.FileQuorumStateStore, with its file name and 
 KIP-853.
 """
 
-from __future__ import annotations
-
 import uuid
 
 import msgspec

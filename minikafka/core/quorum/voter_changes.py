@@ -12,8 +12,6 @@ Rules of this file
         record of its own epoch.
 """
 
-from __future__ import annotations
-
 import uuid
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -10,8 +10,6 @@ Rules of this file
         truncated, the ones before them do.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple

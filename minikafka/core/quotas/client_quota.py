@@ -4,8 +4,6 @@ Pure: time is an argument. Counterparts: ClientQuotaManager and ControllerMutati
 org.apache.kafka.server.quota. KIP-13, KIP-55, KIP-546.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import TypeAlias
 

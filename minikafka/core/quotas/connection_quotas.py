@@ -12,8 +12,6 @@ DIVERGENCE(client-quotas): if the limit becomes lower than the number of connect
 is closed.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 

@@ -3,8 +3,6 @@
 Counterparts: QuotaFactory.QuotaManagers and kafka.server.metadata.ClientQuotaMetadataManager.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from msgspec import Struct

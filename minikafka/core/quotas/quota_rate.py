@@ -4,8 +4,6 @@ Pure: time is an argument. Counterparts: Rate, SampledStat and TokenBucket in
 org.apache.kafka.common.metrics.stats; org.apache.kafka.server.quota.QuotaUtils.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, ItemsView
 from typing import Protocol

@@ -10,8 +10,6 @@ epoch i32 [12], magic i8 [16], CRC-32C u32 [17], attributes i16 [21], last offse
 end, so that the base offset and the leader epoch can change without a new CRC.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from importlib.machinery import PathFinder

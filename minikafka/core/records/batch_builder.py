@@ -4,8 +4,6 @@ For records of brokers, for topics with their own compression, for compaction, a
 Counterpart: org.apache.kafka.common.record.MemoryRecordsBuilder.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Protocol
 

@@ -5,8 +5,6 @@ Snappy has the frame format of the Java library xerial; gzip, lz4 and zstd have 
 formats. Counterpart: org.apache.kafka.common.compress. KIP-110 (zstd).
 """
 
-from __future__ import annotations
-
 import struct
 from enum import IntEnum
 from typing import Protocol, TypeAlias, cast

@@ -8,8 +8,6 @@ attributes i8, timestamp i64 in v1, key and value after their lengths i32. If th
 compressed, they are the value of another message.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Counterpart: org.apache.kafka.common.record.DefaultRecord.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from math import inf

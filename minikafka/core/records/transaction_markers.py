@@ -5,8 +5,6 @@ coordinator's epoch. Counterpart: org.apache.kafka.common.record.EndTransactionM
 ControlRecordType. KIP-98.
 """
 
-from __future__ import annotations
-
 import struct
 
 from msgspec import Struct

@@ -7,8 +7,6 @@ ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and LogVali
 order; the first error is returned. KIP-98, KIP-110, KIP-467, KIP-937.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import itemgetter
 

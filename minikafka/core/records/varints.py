@@ -1,7 +1,5 @@
 """Encodes numbers as zig-zag varints, which records and Avro use for lengths and integers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 _KEPT = range(1 << 14)

@@ -10,8 +10,6 @@ Rules of this file
         in sync for replica.lag.time.max.ms.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import NO_OFFSET, Offset
 
 

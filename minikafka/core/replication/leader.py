@@ -13,8 +13,6 @@ Rules of this file
     controller-changes-isr: Only a metadata record of the controller changes the ISR.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from msgspec import Struct

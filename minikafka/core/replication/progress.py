@@ -3,8 +3,6 @@
 Counterpart: kafka.cluster.Replica.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import NO_OFFSET, BrokerId, Offset
 
 

@@ -4,8 +4,6 @@ Pure: time is an argument. Counterpart: kafka.server.ReplicationQuotaManager wit
 SampledStat. KIP-73.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 

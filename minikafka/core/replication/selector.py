@@ -3,8 +3,6 @@
 Counterpart: RackAwareReplicaSelector. KIP-392.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from minikafka.core.base.ids import BrokerId, Offset

@@ -4,8 +4,6 @@ An authorizer looks up the few ACLs that apply to a resource, so its time does n
 number of ACLs. Counterparts: StandardAcl, AclBindingFilter, AclCache; KIP-290.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from enum import IntEnum
 from typing import NamedTuple, TypeAlias

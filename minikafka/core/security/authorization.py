@@ -4,8 +4,6 @@ Counterpart: org.apache.kafka.common.acl.AclOperation, org.apache.kafka.common.r
 org.apache.kafka.security.authorizer.AclEntry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from enum import IntEnum
 from types import MappingProxyType

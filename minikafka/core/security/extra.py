@@ -1,7 +1,5 @@
 """The optional dependencies of this package."""
 
-from __future__ import annotations
-
 from importlib import import_module
 
 from minikafka.core.base.extras import install_instruction

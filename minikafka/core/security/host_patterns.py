@@ -4,8 +4,6 @@ The host of an ACL is an address as Java writes it, `*`, or a range of addresses
 `10.0.0.0/8`. Counterpart: org.apache.kafka.server.authorizer.internals.CidrUtils.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 lazy import ipaddress

@@ -5,8 +5,6 @@ the same config without it. Configs of SASL can have the mechanism in between. C
 AbstractConfig.valuesWithPrefixOverride, JaasContext; KIP-103, KIP-226.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from minikafka.core.config.keys import ConfigValue

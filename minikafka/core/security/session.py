@@ -1,7 +1,5 @@
 """The authenticated state of one connection."""
 
-from __future__ import annotations
-
 from minikafka.core.base.principal import ANONYMOUS, Principal
 
 

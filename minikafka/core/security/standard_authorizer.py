@@ -6,8 +6,6 @@ org.apache.kafka.metadata.authorizer.StandardAuthorizerData,
 org.apache.kafka.server.authorizer.Authorizer; KIP-801.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from types import MappingProxyType
 

@@ -6,8 +6,6 @@ one record that no member can process does not use up the attempts of the others
 Counterpart: SharePartition.acquire and what it calls. KIP-932, KIP-1206.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import IntEnum
 from typing import NamedTuple

@@ -5,8 +5,6 @@ rules of delivery. Counterpart: SharePartition's cachedState, InFlightBatch and 
 KIP-932.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from itertools import takewhile

@@ -13,8 +13,6 @@ Rules of this file
     Within a state epoch the start offset never decreases, because states below it are dropped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 
 from msgspec import Struct

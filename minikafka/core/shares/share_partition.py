@@ -14,8 +14,6 @@ Rules of this file
     The start offset never decreases.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from heapq import heappop, heappush
 from types import MappingProxyType

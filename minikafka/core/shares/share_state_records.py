@@ -6,8 +6,6 @@ ShareCoordinatorRecordSerde and the generated classes ShareSnapshotKey, ShareSna
 ShareUpdateKey, ShareUpdateValue. KIP-932.
 """
 
-from __future__ import annotations
-
 import struct
 from typing import NamedTuple, TypeAlias
 

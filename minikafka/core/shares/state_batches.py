@@ -4,8 +4,6 @@ Counterpart: SharePartition.RecordState, PersisterStateBatch, PersisterStateBatc
 KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum
 from heapq import heappop, heappush

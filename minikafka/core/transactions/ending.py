@@ -7,8 +7,6 @@ of a decision are being written, a producer must retry, with either epoch. Count
 TransactionCoordinator.endTransaction, endTransactionWithTV1. KIP-98, KIP-890.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from types import MappingProxyType
 from typing import TypeAlias

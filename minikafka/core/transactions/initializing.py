@@ -3,8 +3,6 @@
 Counterpart: TransactionCoordinator.handleInitProducerId. KIP-98, KIP-360, KIP-588.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId
 from minikafka.core.transactions.metadata import (

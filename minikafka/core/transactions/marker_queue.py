@@ -5,8 +5,6 @@ its marker. Meanwhile leaders may change, and partitions may be deleted. Counter
 TransactionMarkerChannelManager, TransactionMarkerRequestCompletionHandler. KIP-98.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from types import MappingProxyType

@@ -5,8 +5,6 @@ checks the order of the states. Counterparts: TransactionState, TransactionMetad
 TxnTransitMetadata. KIP-98, KIP-360, KIP-890.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
 from types import MappingProxyType

@@ -3,8 +3,6 @@
 Errors are raised as KafkaError. Handlers translate them for older versions (KIP-588).
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from msgspec import Struct

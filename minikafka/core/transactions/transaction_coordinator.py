@@ -14,8 +14,6 @@ Rules of this file
         previous one are written.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import partial

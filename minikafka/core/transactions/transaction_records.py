@@ -5,8 +5,6 @@ of the value is for transaction.version 0, the flexible version 1 for all others
 TransactionLog and the generated classes TransactionLogKey and TransactionLogValue.
 """
 
-from __future__ import annotations
-
 import struct
 from itertools import groupby
 

@@ -3,8 +3,6 @@
 Loading the schemas of the first messages between brokers would take a sixth of a cluster's start.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

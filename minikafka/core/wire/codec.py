@@ -5,8 +5,6 @@ and `fetch`; all other APIs use kio's entities. Counterpart: RequestHeader, Requ
 ResponseHeader. KIP-482, KIP-511.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Iterable
 from functools import cache, lru_cache

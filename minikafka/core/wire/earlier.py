@@ -4,8 +4,6 @@ Each is derived from the oldest version that kio has. Counterpart: the JSON file
 clients/src/main/resources/common/message. KIP-896.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any, get_args

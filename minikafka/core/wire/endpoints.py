@@ -3,8 +3,6 @@
 Counterpart: NodeEndpoint in ProduceResponseData and FetchResponseData. KIP-951.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec import Struct

@@ -6,8 +6,6 @@ Counterpart: FetchRequestData, FetchResponseData. KIP-74, KIP-98, KIP-227, KIP-3
 KIP-516, KIP-595, KIP-903, KIP-951.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Protocol
 from uuid import UUID

@@ -5,8 +5,6 @@ a tagged field. A property test compares every version with the schema library, 
 `primitives` lists the exceptions for malformed bytes.
 """
 
-from __future__ import annotations
-
 from struct import Struct
 
 from minikafka.core.base.ids import ZERO_ID

@@ -11,8 +11,6 @@ the JSON schemas of the coordinators' records. KIP-482, KIP-893.
 ('a', (7,))
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable, Collection, Iterable, Mapping
 from operator import attrgetter

@@ -5,8 +5,6 @@ another default than zero, or a field of another class.
 Counterpart: org.apache.kafka.message.MessageGenerator.
 """
 
-from __future__ import annotations
-
 from dataclasses import MISSING, Field, field, make_dataclass
 from types import GenericAlias
 from typing import Any, NamedTuple, TypeAlias

@@ -4,8 +4,6 @@ Most messages are kio's dataclasses. Those of Produce and Fetch are structs of m
 quicker to define and to create.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any

@@ -8,8 +8,6 @@ Writable. KIP-482.
 A frame is a four-byte length followed by that many bytes. Counterpart: NetworkReceive.
 """
 
-from __future__ import annotations
-
 from struct import Struct
 from typing import TypeAlias
 from uuid import UUID

@@ -6,8 +6,6 @@ The values are in no reference cycle, so the garbage collector does not track th
 KIP-98, KIP-467, KIP-951, KIP-890, KIP-516.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from uuid import UUID
 

@@ -5,8 +5,6 @@ every version with the schema library, byte for byte. `primitives` lists the exc
 malformed bytes.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from struct import Struct
 

@@ -1,7 +1,5 @@
 """Decodes the keys and values of internal records. Counterpart: ByteBufferAccessor."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from uuid import UUID

@@ -8,8 +8,6 @@ DIVERGENCE(older-releases): apart from `core/base/release_rules.py`, everything 
 newest release.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import cache

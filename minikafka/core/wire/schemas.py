@@ -6,8 +6,6 @@ fetches needs none; `codec.preload_message_schemas` loads them in advance. Count
 clients/src/main/resources/common/message.
 """
 
-from __future__ import annotations
-
 import datetime
 from datetime import timedelta
 from functools import lru_cache

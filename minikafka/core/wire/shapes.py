@@ -6,8 +6,6 @@ the requested version lacks are dropped; fields that the shape lacks get their d
 Counterpart: the setters and defaults of Kafka's generated message classes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import timedelta
 from functools import lru_cache

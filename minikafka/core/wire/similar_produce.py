@@ -9,8 +9,6 @@ Equal bytes have equal values, so only the other fields of such a frame are read
 through `codec`, which gives the same result more slowly.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 from struct import Struct
 from uuid import UUID

@@ -6,8 +6,6 @@ left. `primitives` lists the exceptions for malformed bytes. Counterpart: the ge
 methods. KIP-482, KIP-893.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from struct import Struct, unpack_from

@@ -5,8 +5,6 @@ own writer. A property test compares the bytes of both. Counterpart: the generat
 methods. KIP-482, KIP-893.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from functools import lru_cache

@@ -5,8 +5,6 @@ of clients. A test compares the flexible versions with the schemas. Counterpart:
 KIP-511.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Self
 

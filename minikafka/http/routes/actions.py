@@ -1,7 +1,5 @@
 """Handlers that create and delete topics, advance the clock, and save and restore the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """Handlers that reset and delete groups, empty topics, and add partitions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.cluster.admin.offset_reset import (

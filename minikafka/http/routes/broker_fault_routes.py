@@ -4,8 +4,6 @@ Changes of brokers run one after the other. They have no time limit and continue
 disconnects, because an interrupted start would leave a broker half started.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractAsyncContextManager, nullcontext

@@ -4,8 +4,6 @@ Its result is that of `duplicate_records`. That method would stop the brokers fo
 route takes the batches and the history of writes at one moment, and then works on them while the brokers run.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from itertools import chain

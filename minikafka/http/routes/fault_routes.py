@@ -1,7 +1,5 @@
 """Handlers that manage request faults and list the requests of clients."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """The route that lists the lost records with their causes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The routes that list the records which a group has missed."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from dataclasses import asdict

@@ -1,7 +1,5 @@
 """Handlers that produce and fetch records: each sends one request to the partition's leader."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable
 from typing import Any

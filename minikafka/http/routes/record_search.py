@@ -5,8 +5,6 @@ with them. The search merges the partitions by time, and keeps the order of offs
 An unavailable partition stays among the offsets that remain, so a search never ends without it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import heapq
 import json

@@ -4,8 +4,6 @@ They read the brokers' memory and disks, because Kafka's protocol shows neither 
 high watermark nor a broker that is down. They work only when they are asked, and end no race.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain

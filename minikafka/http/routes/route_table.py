@@ -1,7 +1,5 @@
 """All routes of the HTTP API."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError

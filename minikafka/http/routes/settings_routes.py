@@ -1,7 +1,5 @@
 """Handlers for the configs of topics and brokers, for ACLs, and for schemas."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec import to_builtins

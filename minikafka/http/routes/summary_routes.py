@@ -1,7 +1,5 @@
 """The route of the summary, and the likely causes that a failed wait adds to its error."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from minikafka.cluster.internals import brokers_of

@@ -1,7 +1,5 @@
 """The routes that tell what has happened to a record."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any
 

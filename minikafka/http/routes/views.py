@@ -1,7 +1,5 @@
 """Handlers of the routes that show the cluster's state."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 fastavro is not used, because it could neither count its work nor limit its recursion.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable

@@ -10,8 +10,6 @@ another order of attributes. A named type is defined at its first occurrence; la
 have only its name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any

@@ -3,8 +3,6 @@
 Named types can refer to themselves, so a type can contain itself.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence

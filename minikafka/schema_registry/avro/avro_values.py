@@ -7,8 +7,6 @@ such as "12" is valid in both for different amounts, so the caller chooses the f
 fastavro is not used, because it stores 1.5 and `true` as the long 1, and 1e39 as infinity.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, KeysView, Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ The registry's references cannot form a cycle, and a name such as `common.json` 
 among them. So each file becomes a definition, and each `$ref` a pointer within the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeAlias
 from urllib.parse import quote, urldefrag

@@ -4,8 +4,6 @@ The table has the verdicts of the two parsers in Confluent Schema Registry, ever
 They differ from the meta-schemas: both accept `"required": ["a", "a"]` and a negative `minLength`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 

@@ -5,8 +5,6 @@ open object, one that permits further properties, cannot get a new property, bec
 have the name with another type. Counterpart: io.confluent.kafka.schemaregistry.json.diff.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence

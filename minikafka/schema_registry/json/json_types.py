@@ -4,8 +4,6 @@ A JSON schema is a set of keywords, and each of them only restricts some kinds o
 two schemas, each is read as one type, or as a combination of several.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 from urllib.parse import unquote, urljoin

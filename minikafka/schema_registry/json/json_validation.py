@@ -4,8 +4,6 @@ The default draft is 7, patterns are Java's, and `multipleOf` is exact. Each key
 steps, and patterns are searched without backtracking, so no value holds up the brokers.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable, Iterable, Iterator

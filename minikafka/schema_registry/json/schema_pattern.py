@@ -1,7 +1,5 @@
 """The patterns of JSON schemas. Confluent Schema Registry compiles them with Java, so Java decides which are valid."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -3,8 +3,6 @@
 A descriptor has the options that Protobuf and Confluent define. Other options have no place in it.
 """
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
 from collections.abc import Collection, Iterable
 from functools import cache

@@ -4,8 +4,6 @@ An object whose only key is the full name of a message means that message. Any o
 first message of the file, unless it has fields that only one other message has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ Names of types become full names. Imports, options, fields and ranges are sorted
 order. Counterpart: ProtobufSchemaUtils.toNormalizedString of Confluent Schema Registry.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import replace

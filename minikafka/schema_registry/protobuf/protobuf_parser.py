@@ -5,8 +5,6 @@ with its text. The parser of that package does not decode escapes, and refuses a
 declaration.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn

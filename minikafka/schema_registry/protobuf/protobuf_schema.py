@@ -5,8 +5,6 @@ Base64. Fields are compared by number, because data has no names. Some types hav
 so one can replace another. Counterpart: io.confluent.kafka.schemaregistry.protobuf.diff.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property

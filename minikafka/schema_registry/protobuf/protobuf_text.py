@@ -4,8 +4,6 @@ Equal schemas get equal texts, whatever the order of their options, fields and e
 keep their order, because serialized records name them by their position.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """The messages and enums that Protobuf files define, by their names."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import cache
 from importlib import import_module

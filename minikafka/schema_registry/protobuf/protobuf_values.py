@@ -7,8 +7,6 @@ other mistakes are left to it, because its errors name the field.
 The package knows only the native form, so a `confluent.type.Decimal` is converted from and to a number here.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode, urlsafe_b64encode
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Fails a run for a dead task, and describes dead tasks and unreachable servers in the report of a failure."""
 
-from __future__ import annotations
-
 from minikafka.sim.applications.dead_tasks import DeadTaskFinder, distinct_tasks
 from minikafka.sim.engine.sim_errors import TaskDied, explain_outside_servers
 from minikafka.sim.simulation import Simulation

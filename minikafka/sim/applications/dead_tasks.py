@@ -1,7 +1,5 @@
 """Finds the exceptions of applications that no code has retrieved."""
 
-from __future__ import annotations
-
 import asyncio
 import traceback
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Counterpart: CoordinatorRequestManager of the Java client.
 """
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 from typing import Any

@@ -4,8 +4,6 @@ No Python client supports the newer version yet. This producer can also send old
 as a network may do. Counterpart: TransactionManager of the Java client.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from random import Random

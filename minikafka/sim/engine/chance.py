@@ -1,7 +1,5 @@
 """The simulator's random generators. Their type distinguishes them from those of clients."""
 
-from __future__ import annotations
-
 import random
 
 

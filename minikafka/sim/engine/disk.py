@@ -5,8 +5,7 @@ A power loss treats each file independently: a random prefix of its unflushed da
 even if the prefix ends in the middle of a write.
 """
 
-from __future__ import annotations
-
+import builtins
 import errno
 import os
 from collections.abc import Callable, Sequence
@@ -28,7 +27,7 @@ class Store(Protocol):
         """Write at the end; return the offset of the data."""
         ...
 
-    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+    def read(self, name: str, position: int, size: int) -> builtins.list[memoryview]:
         """Return the requested ranges of bytes."""
         ...
 
@@ -52,7 +51,7 @@ class Store(Protocol):
         """Delete a file."""
         ...
 
-    def list(self, prefix: str) -> list[str]:
+    def list(self, prefix: str) -> builtins.list[str]:
         """Return the sorted names of the files."""
         ...
 
@@ -204,7 +203,7 @@ class SimDisk:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         return self._store.append(name, data)
 
-    def read(self, name: str, position: int, size: int) -> list[memoryview]:
+    def read(self, name: str, position: int, size: int) -> builtins.list[memoryview]:
         """Return a range of a file's bytes."""
         self._raise_injected_error("read")
         return self._store.read(name, position, size)
@@ -243,7 +242,7 @@ class SimDisk:
         for name in names:
             self.delete(name)
 
-    def list(self, prefix: str) -> list[str]:
+    def list(self, prefix: str) -> builtins.list[str]:
         """Return the names that start with `prefix`."""
         return self._store.list(prefix)
 

@@ -5,8 +5,6 @@ Addresses differ between processes, these numbers do not. A future gets its numb
 is first needed, because most futures are never in a set.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

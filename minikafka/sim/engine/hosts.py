@@ -5,8 +5,6 @@ the process on it. A context variable assigns each callback to its incarnation, 
 and transports that a host creates stay on that host.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 from asyncio import events

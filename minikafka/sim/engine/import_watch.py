@@ -1,7 +1,5 @@
 """Lets an adapter patch a module that is first imported during the run."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec

@@ -10,8 +10,6 @@ Rules of this file
     Every order depends on numbers from this loop, never on an address or a hash.
 """
 
-from __future__ import annotations
-
 import contextvars
 import gc
 import math

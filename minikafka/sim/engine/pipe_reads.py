@@ -4,8 +4,6 @@ On a real socket, the cluster's own links hold the data, so it knows whether a c
 simulated cluster the same knowledge. It schedules nothing, so it changes no run.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 

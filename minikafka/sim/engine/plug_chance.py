@@ -1,7 +1,5 @@
 """Seeds the random sources of client code: `random`, `os.urandom`, `uuid`, `secrets`."""
 
-from __future__ import annotations
-
 import gc
 import os
 import random

@@ -4,8 +4,6 @@ time-machine replaces the C functions behind them. So dates keep their real type
 was bound before the run, as in `default_factory=datetime.now`, reads the virtual clock too.
 """
 
-from __future__ import annotations
-
 import datetime
 import sys
 import time

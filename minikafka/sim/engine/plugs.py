@@ -8,8 +8,6 @@ and random numbers as arguments. The error names the line.
 A replacement is visible in the whole process, so each one calls the original in all other threads.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import sys

@@ -1,7 +1,5 @@
 """Simulated listeners, and the objects that replace their sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import errno

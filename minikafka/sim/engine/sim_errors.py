@@ -1,7 +1,5 @@
 """Errors that end a simulated run, and the advice for code that a simulation cannot run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """The network between hosts: names, links with faults, and new connections."""
 
-from __future__ import annotations
-
 import contextvars
 import errno
 import socket
@@ -9,7 +7,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from itertools import product
 from math import inf
-from typing import Any, TypeAlias
+from typing import Any
 
 from minikafka.faults import (
     Disconnect,
@@ -33,7 +31,7 @@ from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.transports import RTO_MAX_S, RTO_S, Pipe, SimTransport
 lazy from minikafka.sim.engine.loop import SimLoop
 
-Names: TypeAlias = "Endpoint | Host | Iterable[Endpoint | Host]"
+type Names = Endpoint | Host | Iterable[Endpoint | Host]
 
 SYN_RETRIES = 6  # tcp_syn_retries: connect fails after 127 s
 _OWN = ("", "localhost", "127.0.0.1", "0.0.0.0", "::1", "::")

@@ -4,8 +4,6 @@ The hash covers every byte sent (under TLS, only the sizes) and every fault, wit
 time. So two runs with equal hashes had the same events.
 """
 
-from __future__ import annotations
-
 import hashlib
 from itertools import zip_longest
 from struct import Struct

@@ -9,8 +9,6 @@ late. A segment that cannot pass is sent again after 0.2 s, 0.4 s, 0.8 s and so 
 after it heals, and one end may keep a connection that the other end has dropped.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import errno

@@ -1,7 +1,5 @@
 """Runs a coroutine in virtual time, determined by a seed."""
 
-from __future__ import annotations
-
 import _thread
 import asyncio
 import contextlib

@@ -6,8 +6,6 @@ tombstone deleted. Apache Kafka behaves the same, for example if a clock jumps b
 `delete.retention.ms`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from minikafka.core.base.ids import Offset

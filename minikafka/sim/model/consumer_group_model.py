@@ -5,8 +5,6 @@ after the coordinator's last step. The rules in `consumer_group_rules` compare c
 this model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import TypeAlias

@@ -3,8 +3,6 @@
 A rule that asked the broker for one of these would share the broker's bug, and miss it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sized
 
 from minikafka.core.base.ids import BrokerId

@@ -5,8 +5,6 @@ members got, and the state of each group after the coordinator's last step. The 
 `group_rules` and `offset_rules` compare coordinators with this model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import TypeAlias

@@ -5,8 +5,6 @@ broker that applies a record provides it from its metadata log. The model applie
 of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 The checks in `minikafka.sim.rules` compare brokers with this model.
 """
 
-from __future__ import annotations
-
 import uuid
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence

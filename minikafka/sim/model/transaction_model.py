@@ -3,8 +3,6 @@
 The rules in `transaction_rules` compare brokers with this model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Draws the run of a seed: runs it again in a worker, which writes the page."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Draws a run as a page: the steps of each broker over time, and the path of one record."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Runs candidate tests in parallel, and finds the first that fails like the original run."""
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Generator, Sequence

@@ -4,8 +4,6 @@ A kind is a coroutine that chooses its target from the state of the cluster. Wit
 faults it would choose differently, so a reduced run repeats its faults and not its choices.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import logging
 import pickle

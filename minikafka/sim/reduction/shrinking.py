@@ -1,7 +1,5 @@
 """Shrinks a failing run: fewer faults, then round numbers, then a simpler test."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing

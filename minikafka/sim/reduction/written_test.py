@@ -1,7 +1,5 @@
 """A failing run as a pytest file: the cluster, the faults as calls, and the scenario."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -50,7 +48,7 @@ class _Group(NamedTuple):
         return f"{self.head}{inner}{comma}{self.tail}"
 
 
-_Source: TypeAlias = "str | _Group"
+type _Source = str | _Group
 
 
 def _to_source(value: object) -> _Source:

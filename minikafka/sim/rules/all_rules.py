@@ -1,7 +1,5 @@
 """The modules of rules. Importing this module registers all their checks."""
 
-from __future__ import annotations
-
 from minikafka.sim.rules import (  # noqa: F401 - an import registers the checks
     answer_rules,
     compaction_rules,

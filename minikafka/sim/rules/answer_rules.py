@@ -1,7 +1,5 @@
 """Rules of responses before they are sent: R11, R16, R19, W4 (docs/maintainers/invariants.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The rule of compacted logs: S4 (docs/maintainers/invariants.md)."""
 
-from __future__ import annotations
-
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.sim.model.compacted_records import newest_records_lost_in_compaction
 from minikafka.sim.rules.invariants import CompactedLog, register_check

@@ -5,8 +5,6 @@ The checks run after every step of a group coordinator and compare its state wit
 before the step. They apply to the latest coordinator only. docs/maintainers/invariants.md has the rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 

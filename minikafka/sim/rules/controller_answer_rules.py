@@ -3,8 +3,6 @@
 The checks use the committed records: the controller responds after its decision is committed.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.base.ids import BrokerId

@@ -4,8 +4,6 @@ The checks look at each metadata record and share no code with the controller. T
 controller's responses are in `controller_answer_rules`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId

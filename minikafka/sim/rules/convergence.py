@@ -6,8 +6,6 @@ is violated. A partition that no broker of the core may lead is exempt, because 
 elsewhere. docs/maintainers/invariants.md has the rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TypeAlias
 

@@ -1,7 +1,5 @@
 """Rules about damaged disks and the files of users: S6 to S9 (docs/maintainers/invariants.md)."""
 
-from __future__ import annotations
-
 from itertools import dropwhile
 
 from minikafka.core.log.damage.holes import is_placeholder

@@ -4,8 +4,6 @@ The checks track the partitions of each fetch session from request to request, a
 does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -5,8 +5,6 @@ before the step. They apply to the latest coordinator only: a deposed one cannot
 anything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.core.base.ids import TopicPartition

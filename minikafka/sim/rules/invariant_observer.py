@@ -1,7 +1,5 @@
 """The observer that connects a broker's process to the model and the checks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from itertools import takewhile
 from typing import Any

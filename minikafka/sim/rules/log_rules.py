@@ -3,8 +3,6 @@
 Each check looks at one event of one replica.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Rules of committed metadata when brokers apply it: C2, C3 (docs/maintainers/invariants.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.core.base.ids import NO_LEADER, TopicPartition

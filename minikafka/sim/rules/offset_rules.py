@@ -4,8 +4,6 @@ The responses to all members of a generation must agree, also if several coordin
 Committed offsets must be equal to the result of the committed log.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any

@@ -4,8 +4,6 @@ The checks read the batches of the log again, with code of their own, and compar
 with the broker's producer state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 

@@ -3,8 +3,6 @@
 K2, K4, K5 and K11 are R1, R3, R2 and R13, which apply to the metadata log as to any other.
 """
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 from typing import Any

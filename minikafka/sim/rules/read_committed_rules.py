@@ -4,8 +4,6 @@ The checks find the last stable offset and the aborted transactions by reading t
 code of their own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 

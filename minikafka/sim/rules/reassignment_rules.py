@@ -4,8 +4,6 @@ Each check looks at one committed change of one partition, when the first broker
 skips changes that a broker applies together.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TypeAlias
 

@@ -4,8 +4,6 @@ They cover the replicas that count for the high watermark, changes of the ISR, a
 that followers append.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.replication.leader import PartitionLeader

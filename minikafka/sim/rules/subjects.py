@@ -4,8 +4,6 @@ A check returns a text. `violation_subject_of` finds the subject in its event. A
 has a more precise subject returns a `Problem`: a text with its subject.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition

@@ -4,8 +4,6 @@ Coordinators write their decisions to `__transaction_state`, and partition leade
 markers. The checks compare the committed decisions with the batches that leaders append.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.partition_log import PartitionLog

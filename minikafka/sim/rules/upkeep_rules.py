@@ -3,8 +3,6 @@
 Retention and expiry may remove only data that has exceeded its limit.
 """
 
-from __future__ import annotations
-
 from minikafka.sim.rules.invariants import MaintenanceEvent, TransactionEvent, register_check
 from minikafka.sim.rules.subjects import Problem
 

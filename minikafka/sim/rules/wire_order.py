@@ -4,8 +4,6 @@ The check gets every write of the network. It reads the first bytes of each fram
 rest, so it costs little and copies no bodies.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from struct import Struct, error

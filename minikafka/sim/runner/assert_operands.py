@@ -4,8 +4,6 @@ The code that `assert_syntax.py` generates calls these functions. The operands a
 caller's frame, so that `locals()` and the body of an `Enum` get no new names.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Mapping
 from functools import partial

@@ -4,8 +4,6 @@ pytest has no public list of these modules. If its private one is missing, all m
 unchanged, and a warning says so.
 """
 
-from __future__ import annotations
-
 import ast
 import logging
 import sys

@@ -4,8 +4,6 @@ The condition keeps its shape, so Python evaluates the same operands in the same
 rewriting does not: it evaluates a whole chained comparison, and can evaluate `:=` twice.
 """
 
-from __future__ import annotations
-
 import ast
 from typing import Any
 

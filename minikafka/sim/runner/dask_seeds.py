@@ -4,8 +4,6 @@ Each Dask worker starts its own worker process (`run_seeds`), so a seed gives th
 the local machine.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import sys

@@ -1,7 +1,5 @@
 """The values that processes exchange: a job (code to run on many seeds) and its reports."""
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import inspect

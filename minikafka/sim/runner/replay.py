@@ -4,8 +4,6 @@ If the second run differs, something other than the seed has influenced the runs
 difference of the two traces is then the first symptom.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ One worker process forks a child for each seed: `worker.py` and `template.py` de
 and their protocol. A system without `fork` starts a new Python for each seed: `spawned_seeds.py`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import selectors

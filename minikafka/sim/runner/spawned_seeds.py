@@ -6,8 +6,6 @@ standard output has the answer and then the report. If its standard input is clo
 ends, so it does not survive the runner. Output of the target goes to standard error.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import json
 import os

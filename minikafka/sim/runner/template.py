@@ -13,8 +13,6 @@ socket four descriptors: the worker's control socket, its standard input, its ou
 which the keeper writes the worker's process id and then its exit code, one line each.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import faulthandler

@@ -4,8 +4,6 @@ Responses are matched to requests by correlation id. Only the last lines are dec
 idle requests are shown as a count, and data that is not a complete Kafka frame by its size.
 """
 
-from __future__ import annotations
-
 import struct
 from collections import deque
 from collections.abc import Sequence

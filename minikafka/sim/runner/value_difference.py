@@ -1,7 +1,5 @@
 """Shows where two long values differ. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 from difflib import unified_diff
 from itertools import zip_longest

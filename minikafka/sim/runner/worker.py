@@ -20,8 +20,6 @@ ends, so no process survives the runner.
 Output of the target goes to standard error. `template.py` starts the worker.
 """
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import json

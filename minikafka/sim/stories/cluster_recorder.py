@@ -16,8 +16,6 @@ Names for other modules:
 - `ClusterRecorder.steps` has all steps, oldest first.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Literal, NamedTuple, TypeAlias

@@ -3,8 +3,6 @@
 The explanation needs only the current state, so a wait that times out can use it in every run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition

@@ -5,8 +5,6 @@ numbers for context, None for all others. The story keeps the steps with the low
 prefers newer steps within a rank.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias

@@ -5,8 +5,6 @@ offsets, duplicate, aborted read. A violation that can only lead to an anomaly h
 name; its sentence names the possible consequence.
 """
 
-from __future__ import annotations
-
 from minikafka.sim.rules.subjects import Subject
 
 _RISK = "so an acknowledged record can be lost"

@@ -5,8 +5,6 @@ python -m tests.browser.walk --seeds 17:18 --patience 10
 python -m tests.browser.walk --minikafka ../released/.venv/bin/minikafka --patience 10
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

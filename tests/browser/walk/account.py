@@ -1,7 +1,5 @@
 """What the cluster must contain. It follows from the steps alone, because the API can be wrong too."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 FIRST_BROKERS = (1, 2, 3)

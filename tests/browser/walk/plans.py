@@ -1,7 +1,5 @@
 """Draws the steps of a seed. They do not depend on the cluster's responses, so a seed always has the same steps."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from random import Random

@@ -1,7 +1,5 @@
 """Runs the walk of a seed."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """`minikafka up` of any installation, which can start again at the same address, and its HTTP API."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

@@ -1,7 +1,5 @@
 """Carries out a step, through the API or with clicks in the console, and waits until all agree on its result."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

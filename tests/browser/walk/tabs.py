@@ -1,7 +1,5 @@
 """Reads and operates the console as a user does: by roles, names and text, and never by ids or classes."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Compares the API with the account, and the page with both. Each function yields the differences."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from subprocess import CompletedProcess

@@ -1,7 +1,5 @@
 """A cluster with three tabs of its console: for the cluster, for a search that it follows, and for Groups and History."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """DescribeCluster (60, versions 0 to 2) and DescribeTopicPartitions (75, version 0)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

@@ -1,8 +1,6 @@
 """AlterConfigs (33), ListConfigResources (74), UnregisterController (94), and the configs of
 client metrics and of running brokers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.config.brokers import BROKER_KEYS

@@ -1,7 +1,5 @@
 """DescribeConfigs (api key 32, versions 1 to 4) and IncrementalAlterConfigs (44, 0 to 1)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -2,8 +2,6 @@
 and what other APIs say of such groups.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

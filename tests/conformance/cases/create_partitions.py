@@ -1,7 +1,5 @@
 """CreatePartitions (api key 37), versions 0 to 3."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

@@ -1,7 +1,5 @@
 """CreateTopics (api key 19), versions 2 to 7."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

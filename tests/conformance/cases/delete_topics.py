@@ -1,7 +1,5 @@
 """DeleteTopics (api key 20), versions 1 to 6."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from tests.conformance.case import Script, case

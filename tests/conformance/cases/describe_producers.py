@@ -1,7 +1,5 @@
 """DescribeProducers (api key 61), version 0."""
 
-from __future__ import annotations
-
 from tests.conformance.batches import batch
 from tests.conformance.case import Script, case
 

@@ -1,7 +1,5 @@
 """ElectLeaders (api key 43), versions 0 to 2."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

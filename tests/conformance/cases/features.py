@@ -1,7 +1,5 @@
 """UpdateFeatures (57, versions 0 to 2), and the levels that ApiVersions then lists."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

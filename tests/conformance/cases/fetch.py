@@ -1,7 +1,5 @@
 """Fetch (api key 1), versions 4 to 18: without sessions."""
 
-from __future__ import annotations
-
 import threading
 from typing import Any
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Fetch (api key 1), versions 7 to 18: fetch sessions (KIP-227)."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """Committed offsets: OffsetCommit (8), OffsetFetch (9), TxnOffsetCommit (28), OffsetDelete (47)."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import UUID
 

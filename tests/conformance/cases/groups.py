@@ -2,8 +2,6 @@
 SyncGroup (14), DescribeGroups (15), ListGroups (16), DeleteGroups (42).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

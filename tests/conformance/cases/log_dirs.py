@@ -1,7 +1,5 @@
 """DescribeLogDirs, versions 1 to 5, and AlterReplicaLogDirs, versions 1 and 2."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

@@ -1,7 +1,5 @@
 """Metadata (api key 3), versions 0 to 13, auto-creation included."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import UUID
 

@@ -2,8 +2,6 @@
 to a group of the consumer protocol, and groups that change their protocol.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

@@ -1,7 +1,5 @@
 """ListOffsets (2, versions 1 to 11), OffsetForLeaderEpoch (23, 2 to 4), DeleteRecords (21, 0 to 2)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.batches import FIRST_TIMESTAMP, batch

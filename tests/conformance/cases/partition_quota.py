@@ -1,7 +1,5 @@
 """The quota for creating and deleting partitions, in CreateTopics, DeleteTopics and CreatePartitions."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from typing import Any

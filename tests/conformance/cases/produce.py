@@ -1,7 +1,5 @@
 """Produce (api key 0), versions 3 to 13: what is taken."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.batches import FIRST_TIMESTAMP, batch

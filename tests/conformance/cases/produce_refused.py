@@ -1,7 +1,5 @@
 """Produce (api key 0), versions 3 to 13: what is refused, and versions 0 to 2."""
 
-from __future__ import annotations
-
 import struct
 from uuid import UUID
 

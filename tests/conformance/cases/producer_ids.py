@@ -1,7 +1,5 @@
 """InitProducerId (22, versions 0 to 5) for idempotent producers, FindCoordinator (10, 0 to 6)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

@@ -1,7 +1,5 @@
 """ApiVersions (18, versions 0 to 5), and what is not a proper request at all."""
 
-from __future__ import annotations
-
 import random
 import struct
 from typing import Any

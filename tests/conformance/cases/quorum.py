@@ -3,8 +3,6 @@
 The first three are asked at the controllers' listener, and only for what changes nothing there.
 """
 
-from __future__ import annotations
-
 import uuid
 from typing import Any
 

@@ -1,7 +1,5 @@
 """AlterPartitionReassignments, ListPartitionReassignments and UnregisterBroker, on one broker."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

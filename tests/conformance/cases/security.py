@@ -1,7 +1,5 @@
 """Security without a security config: ACLs, SASL, delegation tokens, quotas and SCRAM users."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Share groups: membership (76, 77), fetching (78, 79), state (83 to 87), offsets (90 to 92)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.batches import batch

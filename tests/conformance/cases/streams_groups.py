@@ -2,8 +2,6 @@
 StreamsGroupTopologyDescriptionUpdate (93).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.case import Script, case

@@ -1,7 +1,5 @@
 """GetTelemetrySubscriptions (71) and PushTelemetry (72); the broker lists neither without a plugin."""
 
-from __future__ import annotations
-
 import uuid
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The APIs of transactions: 22 and 24 to 28, 65 and 66."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.batches import batch

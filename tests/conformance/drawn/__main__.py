@@ -1,7 +1,5 @@
 """Compares drawn sequences: `python -m tests.conformance.drawn --sequences 1000 --seed 1`."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -3,8 +3,6 @@
 Other programs run on the same cluster, so no request changes what they depend on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 

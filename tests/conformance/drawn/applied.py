@@ -6,8 +6,6 @@ records first and then applies them, so the proof is a later record.
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import struct
 import time
 from collections.abc import Callable, Sequence

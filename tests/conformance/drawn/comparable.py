@@ -3,8 +3,6 @@
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final

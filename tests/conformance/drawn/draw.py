@@ -1,7 +1,5 @@
 """Draws a program from a seed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 

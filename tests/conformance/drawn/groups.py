@@ -1,7 +1,5 @@
 """Draws requests about offsets and about members of classic, consumer and share groups."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.drawn.world import World

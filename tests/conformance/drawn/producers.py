@@ -1,7 +1,5 @@
 """Draws requests of idempotent and transactional producers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

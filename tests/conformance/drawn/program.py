@@ -6,8 +6,6 @@ needs what `keep` stored under that name. In texts "~" is the prefix of the prog
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Both servers of the comparison, each in a process of its own."""
 
-from __future__ import annotations
-
 import multiprocessing
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager

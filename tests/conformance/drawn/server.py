@@ -6,8 +6,6 @@ normalised responses. Does not know whether the server is Apache Kafka or minika
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import re
 import time

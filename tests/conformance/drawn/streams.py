@@ -1,7 +1,5 @@
 """Draws requests of the members of a streams group (KIP-1071)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.drawn.world import World

@@ -1,7 +1,5 @@
 """Draws requests about topics, partitions, configs, records and their offsets."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.conformance.batches import FIRST_TIMESTAMP

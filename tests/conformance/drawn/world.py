@@ -3,8 +3,6 @@
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping, Sequence
 from typing import Any

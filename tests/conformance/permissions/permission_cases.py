@@ -1,7 +1,5 @@
 """Requests that clients can send, with the permissions that they need."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 from uuid import UUID

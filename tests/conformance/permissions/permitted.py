@@ -6,8 +6,6 @@ so that no permission of one run helps another. Knows neither server.
 Kafka counterpart: none; `AuthorizerIntegrationTest` is the nearest.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 from collections.abc import Callable, Iterator, Sequence

@@ -5,8 +5,6 @@
 Kafka counterpart: none.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Apache Kafka and minikafka with the same authorizer, users and configs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -1,7 +1,5 @@
 """Users with and without permissions get the same responses from both servers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

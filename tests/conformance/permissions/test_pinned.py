@@ -1,7 +1,5 @@
 """Users get the error codes that Apache Kafka has returned."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Services with one ordinary mistake each."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Follows the first cure for each broken service, and counts the services that are cured."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from concurrent.futures import ThreadPoolExecutor

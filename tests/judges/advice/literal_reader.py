@@ -1,7 +1,5 @@
 """Changes a service as a cure says, and in no other way."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

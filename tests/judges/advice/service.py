@@ -1,7 +1,5 @@
 """The services that use a Python client. The only argument is a `Service` as JSON."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Checks a broken service, follows the first cure, and checks the service again."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

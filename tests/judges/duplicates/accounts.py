@@ -1,7 +1,5 @@
 """What the clients have reported, and what the schedule has done to them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Starts producers and consumers on simulated hosts or in processes, and enters their reports in the accounts."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys

@@ -8,8 +8,6 @@ python -m tests.judges duplicates --seeds 0:100 --correct
 python -m tests.judges duplicates --seeds 17:18 --explain
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import os

@@ -4,8 +4,6 @@ They extend those of tests/judges/misses/consumers.py by the settings `session_m
 PARTITION OFFSET`, `pause`, `resume` and `resubscribe`. They report no positions. GroupMember.java does the same.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import logging

@@ -1,7 +1,5 @@
 """Checks the records, clients and numbers in a line whose cause is true. Each function returns a mistake, or None."""
 
-from __future__ import annotations
-
 from tests.judges.duplicates.write_truth import find_split_keys
 
 

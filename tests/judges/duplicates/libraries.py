@@ -1,7 +1,5 @@
 """What each client library can do."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """Situations in which the records of a key may lose their order."""
 
-from __future__ import annotations
-
 import asyncio
 
 from minikafka.cluster.internals import admin_of

@@ -3,8 +3,6 @@
 It obeys the orders of tests/support/line_producers, writes one record in each request, and needs a single broker.
 """
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections import deque

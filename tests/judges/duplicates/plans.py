@@ -1,7 +1,5 @@
 """Draws the cluster and the situations of one seed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from random import Random
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Situations in which a group may be sent records again."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import wraps
 

@@ -1,7 +1,5 @@
 """Derives from a group's account which records it has processed again, and why."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Plays one seed, in the simulator or with real clients on sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import traceback

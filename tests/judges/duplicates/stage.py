@@ -1,7 +1,5 @@
 """The steps of which the situations consist. Each stage has one topic, and several stages share a cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from itertools import count

@@ -1,7 +1,5 @@
 """A sample of the judge's seeds, and bugs in the ledgers and reports that the sample must find."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.clients import refusals, stints

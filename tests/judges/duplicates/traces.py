@@ -1,7 +1,5 @@
 """Compares the trace of each record with the clients' accounts. Only this module knows its wording."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

@@ -13,8 +13,6 @@ are those that a broker cannot see:
 Equal records on purpose and repeats after a seek are no incidents.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Reads the likely causes in a summary. Only this module knows their wording."""
 
-from __future__ import annotations
-
 import re
 from itertools import takewhile
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Situations in which a record may be stored twice. The schedule plays the application, so it is what resends."""
 
-from __future__ import annotations
-
 import asyncio
 
 SHORT_TIMEOUT_MS = 1_000

@@ -1,7 +1,5 @@
 """Derives the duplicates and the broken order of a topic from its log and from the producers' accounts."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Any, NamedTuple
 

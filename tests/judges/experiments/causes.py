@@ -6,8 +6,6 @@ Words choose the experiments that have all of them in their name. The exit code 
 failed, a cause was false, or an election was dated wrongly.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import random

@@ -7,8 +7,6 @@ row with itself, in which any claim is false. All of that runs in virtual time.
 `--kafka` runs three of the files on Apache Kafka instead. It needs an idle machine.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -4,8 +4,6 @@ The run sees only responses and its own list of faults. This judge has the histo
 requests that the brokers answered, and samples of their links and connections.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from bisect import bisect_left, bisect_right

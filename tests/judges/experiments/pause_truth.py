@@ -3,8 +3,6 @@
 They are read from the simulator's hosts and the library's calls. `EventTruth` judges the states of the brokers.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from functools import partial

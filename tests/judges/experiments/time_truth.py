@@ -6,8 +6,6 @@ Some relations compare two runs, which are identical until their files begin to 
     python -m tests.judges times FIRST_SEED END_SEED [-v]
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import logging

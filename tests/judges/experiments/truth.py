@@ -4,8 +4,6 @@ The truth comes from the simulator's model of the logs and from the client libra
 single records in plain sets, and shares no code with the ledger.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter, defaultdict
 from contextlib import ExitStack

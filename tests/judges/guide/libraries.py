@@ -1,7 +1,5 @@
 """The three client libraries behind one blocking interface, with their default settings."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Coroutine

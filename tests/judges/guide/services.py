@@ -1,7 +1,5 @@
 """The two services of the guide, each with at most one of the bugs in `bugs.py`."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

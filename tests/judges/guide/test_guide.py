@@ -1,7 +1,5 @@
 """The tests that the guide prints fail for broken services, and pass for correct ones."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

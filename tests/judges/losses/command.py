@@ -6,8 +6,6 @@ python -m tests.judges losses --seeds 0:100 --folders --jobs 4
 python -m tests.judges losses --seeds 17:18 --explain
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import os

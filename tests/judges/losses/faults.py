@@ -1,7 +1,5 @@
 """Incidents that can lose records, for a cluster in the simulator or on sockets."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

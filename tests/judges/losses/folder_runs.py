@@ -1,7 +1,5 @@
 """Plays one seed on a folder that is closed and opened again. The judge only writes, reads and asks."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 import tempfile

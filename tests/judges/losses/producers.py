@@ -1,7 +1,5 @@
 """Producers that write unique values, and keep their own account of each."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """A sample of the judge's seeds, and bugs in the mechanism that the sample must find."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cluster.losses.cluster_losses import ClusterLosses

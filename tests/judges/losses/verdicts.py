@@ -1,7 +1,5 @@
 """Compares the cluster's list of lost records with the truth."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 
 from minikafka import KafkaError

@@ -6,8 +6,6 @@ python -m tests.judges misses --seeds 0:500 --crowds
 python -m tests.judges misses --seeds 17:18 --explain
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import os

@@ -6,8 +6,6 @@ in which an unknown position is -1. A process first reports `ready` and waits fo
 can start at the same moment. Consumer.java and the programs in tests/support/line_consumers do the same.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import logging

@@ -4,8 +4,6 @@ Each consumer starts a little late and pauses before its requests, as processes 
 requests interleave in ever new ways.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import contextmanager
 from random import Random

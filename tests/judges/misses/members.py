@@ -1,7 +1,5 @@
 """Starts consumers on simulated hosts or in processes, and keeps their reports."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys

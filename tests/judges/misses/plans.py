@@ -1,7 +1,5 @@
 """Draws the cluster, the topic and the groups of one seed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from random import Random
 

@@ -1,7 +1,5 @@
 """The steps of a schedule. After each, the consumers come to rest, and the cluster's answers are judged."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from itertools import count

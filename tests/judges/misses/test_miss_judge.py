@@ -1,7 +1,5 @@
 """A sample of the judge's seeds, and bugs in the ledger that the sample must find."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Derives what a group has missed, and why, from its consumers' accounts and the steps of the schedule."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass
 from math import inf

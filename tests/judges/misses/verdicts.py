@@ -1,7 +1,5 @@
 """Compares the cluster's missed ranges with the truth."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from minikafka import KafkaError

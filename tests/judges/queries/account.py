@@ -1,7 +1,5 @@
 """What the judge writes to a cluster. Each fact has a name or a number that no answer contains by chance."""
 
-from __future__ import annotations
-
 import json
 from urllib.request import Request, urlopen
 

@@ -4,8 +4,6 @@ python -m tests.judges queries --jobs 4
 python -m tests.judges queries --states one-back frozen --defaults kafka --only "groups"
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 from concurrent.futures import ProcessPoolExecutor

@@ -3,8 +3,6 @@
 A method or a command counts as a query unless it is known to change something. Arguments are chosen by their names.
 """
 
-from __future__ import annotations
-
 import inspect
 import io
 import json

@@ -1,7 +1,5 @@
 """Asks all queries in one state."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from typing import NamedTuple, NoReturn

@@ -1,7 +1,5 @@
 """The states in which the judge asks. At first, broker 1 is the controller, and leads and coordinates everything."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from threading import Thread

@@ -1,7 +1,5 @@
 """A sample of the judge's states, and bugs that it must find."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cluster.remote import surveyed_cluster

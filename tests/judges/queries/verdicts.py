@@ -1,7 +1,5 @@
 """Decides whether an answer is false."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

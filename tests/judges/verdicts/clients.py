@@ -1,7 +1,5 @@
 """The three Python clients behind one blocking interface. Each imports its library on demand."""
 
-from __future__ import annotations
-
 import os
 import threading
 from collections.abc import Coroutine, Mapping

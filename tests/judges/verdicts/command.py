@@ -4,8 +4,6 @@ The results file gets one line of JSON for each service. A second call skips the
 file has.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """The axes along which generated services differ, and the designs that can be built."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

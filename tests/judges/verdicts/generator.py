@@ -1,7 +1,5 @@
 """Draws the designs of services: two with one mistake each, and then a right one, which may be a twin."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Mapping
 

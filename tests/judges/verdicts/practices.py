@@ -1,7 +1,5 @@
 """Decides from a design, and never from a check, whether a fix asks for something that the service does already."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

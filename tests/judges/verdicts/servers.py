@@ -1,7 +1,5 @@
 """A PostgreSQL and a Redis server of the measurement's own, and the options that use them."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

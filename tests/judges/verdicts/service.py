@@ -1,7 +1,5 @@
 """The Python service whose argument is a `Design` as JSON."""
 
-from __future__ import annotations
-
 import gc
 import json
 import os

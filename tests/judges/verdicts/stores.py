@@ -1,7 +1,5 @@
 """The places outside Kafka to which a service writes. Each thread has its own connection."""
 
-from __future__ import annotations
-
 import os
 import socket
 import threading

@@ -1,7 +1,5 @@
 """The generated services and their truth are sound."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

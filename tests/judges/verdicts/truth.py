@@ -4,8 +4,6 @@ A cause is listed for a mistake if its sentence and its cure are true of a servi
 mistake. The names are those of `AnomalyCause`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 
 from tests.judges.verdicts.design import Design

@@ -7,8 +7,6 @@ python -m tests.judges waits --read now.jsonl --compare before.jsonl
 python -m tests.judges waits --seeds 17:18 --explain
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import multiprocessing

@@ -1,7 +1,5 @@
 """Runs the steps of a plan with minikafka's public methods, and records when each wait ended."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Awaitable, Callable, Sequence

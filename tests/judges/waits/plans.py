@@ -1,7 +1,5 @@
 """Draws a service and a test from a seed."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, replace
 from math import inf

@@ -1,6 +1,5 @@
 """Bugs that show how much the judge finds. Each replaces a piece of the source of one function of the waits."""
 
-from __future__ import annotations
 import __future__
 
 import inspect

@@ -1,7 +1,5 @@
 """Runs and judges one seed."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -1,7 +1,5 @@
 """Runs a `Member` with each client library, and notes what it really does. It does not import minikafka."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -1,7 +1,5 @@
 """A member of a share group for the simulator, where no library has one. It needs a cluster of one broker."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Turns some of the plans into special tests: a rewind, a backlog, a wrong member count, a share group or a namesake."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

@@ -3,8 +3,6 @@
 The rules here are the promises of the waits. They use nothing that the brokers know about clients.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What a worker process of the command does. It imports minikafka only when it knows from where."""
 
-from __future__ import annotations
-
 import logging
 import sys
 import time

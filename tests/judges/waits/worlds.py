@@ -1,7 +1,5 @@
 """The two places in which a generated test runs: the simulator, and real sockets and processes."""
 
-from __future__ import annotations
-
 import asyncio
 import multiprocessing
 import time

@@ -1,7 +1,5 @@
 """`minikafka bench`: each comparison with real clients, so small that it only shows that it measures."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

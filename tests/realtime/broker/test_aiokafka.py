@@ -1,7 +1,5 @@
 """aiokafka produces and consumes, unmodified."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

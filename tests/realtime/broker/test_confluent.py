@@ -1,7 +1,5 @@
 """confluent-kafka (librdkafka) produces and consumes, unmodified."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

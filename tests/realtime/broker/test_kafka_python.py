@@ -1,7 +1,5 @@
 """kafka-python produces and consumes, unmodified."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

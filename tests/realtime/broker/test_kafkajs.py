@@ -1,7 +1,5 @@
 """kafkajs on Node, and faults over HTTP from the same script: nothing acknowledged is lost."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

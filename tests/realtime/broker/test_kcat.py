@@ -1,7 +1,5 @@
 """kcat (Debian's package, an old librdkafka) produces and consumes, unmodified."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Callable

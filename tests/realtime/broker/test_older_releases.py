@@ -1,7 +1,5 @@
 """Clients of the time of Kafka 0.9 and 0.10 use a broker that emulates 2.8 or 3.9."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import Cluster

@@ -1,7 +1,5 @@
 """Quotas over a real socket. The throttle time in a response tells, so that no test waits for it."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from minikafka import Cluster

@@ -1,7 +1,5 @@
 """The cause that a check names follows from what the program did, whatever it prints and however long it takes."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`minikafka check -- PROGRAM`: its output, its errors, and the end of all that it started."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """A check passes only with a verdict on everything that it ran, and still passes correct filters and batches."""
 
-from __future__ import annotations
-
 import sys
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The topics, the offsets and the batches of a checked program's input."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

@@ -1,7 +1,5 @@
 """Services with transactions, retry topics or a slow handler get their own cause, or pass if they are correct."""
 
-from __future__ import annotations
-
 import json
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """Mistakes of programs in other processes are found and named, and correct ones are not accused."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from collections.abc import Iterable

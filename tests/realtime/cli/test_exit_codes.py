@@ -1,7 +1,5 @@
 """The exit codes for extreme numbers, Ctrl-C and a closed pipe."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,7 +1,5 @@
 """Typical mistakes of users get an error that helps, and what Kafka's clients accept works."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A cluster in the running loop: topics, records, replicas, cuts; and nothing left of it."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 

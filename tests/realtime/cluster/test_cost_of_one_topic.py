@@ -3,8 +3,6 @@
 The cost is the number of executed lines, because a count of calls misses plain loops.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import sys

@@ -1,7 +1,5 @@
 """A cluster with Kafka's defaults, and a cluster whose ids begin with another number than 1."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import AsyncCluster, Cluster, sim

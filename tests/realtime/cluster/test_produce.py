@@ -1,7 +1,5 @@
 """`cluster.produce` is the same on each kind of cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

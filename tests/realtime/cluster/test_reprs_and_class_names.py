@@ -1,7 +1,5 @@
 """The objects that users get name themselves, in errors and in a debugger."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys

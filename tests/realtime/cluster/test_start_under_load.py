@@ -1,7 +1,5 @@
 """A cluster starts as declared although an application is already trying to use it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

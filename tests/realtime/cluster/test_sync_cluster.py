@@ -1,7 +1,5 @@
 """A cluster on its own thread: for synchronous code."""
 
-from __future__ import annotations
-
 import inspect
 import threading
 

@@ -1,7 +1,5 @@
 """A cluster gives a true answer, or says that it has none."""
 
-from __future__ import annotations
-
 import socket
 import struct
 

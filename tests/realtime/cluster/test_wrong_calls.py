@@ -1,7 +1,5 @@
 """A wrong call fails at once, and the message names the value and what to write instead."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
 

@@ -1,7 +1,5 @@
 """`make incidents` counts an old release only if it fails for the incident's reason."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

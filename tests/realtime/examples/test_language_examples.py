@@ -1,7 +1,5 @@
 """The examples for Java, Go and Node pass with the commands of their README."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The HTTP API of a running cluster: state, topics, records, brokers, in both media."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from typing import Any

@@ -1,7 +1,5 @@
 """Every HTTP server takes what browsers and Java send, and names the limit that a request passes."""
 
-from __future__ import annotations
-
 import asyncio
 import http.client
 from collections.abc import AsyncIterator

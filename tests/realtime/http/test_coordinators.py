@@ -1,7 +1,5 @@
 """What coordinators know, over HTTP: members of groups, and transactional ids."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import aiokafka

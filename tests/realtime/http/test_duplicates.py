@@ -1,7 +1,5 @@
 """The route that lists a topic's duplicates."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Server-sent events: what happens to a cluster, as it happens."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import AsyncIterator
 from typing import Any

@@ -1,7 +1,5 @@
 """A program without a Kafka client writes each record once over HTTP, as often as it has to ask."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Offsets of groups, their lag over time, configs, ACLs and buttons in the HTTP API."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

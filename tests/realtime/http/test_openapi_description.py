@@ -1,7 +1,5 @@
 """The server does what its description says: requests drawn from the description alone."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The routes that show each replica's log: of running brokers, of disks, and before an unclean election."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Faults for single requests, and the requests, over HTTP."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The HTTP server rejects unauthorized and malformed requests, enforces limits and leaks nothing."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gzip

@@ -4,8 +4,6 @@ Beside test_openapi_description.py, which draws fewer by itself: somebody else r
 here, and holds every answer to it. Brokers die and come back meanwhile.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

@@ -1,7 +1,5 @@
 """The search of the HTTP API: order, start, slices, and what it leaves out."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time

@@ -1,7 +1,5 @@
 """Snapshots over HTTP."""
 
-from __future__ import annotations
-
 import asyncio
 
 from minikafka.http.routes.actions import SNAPSHOTS_MAX

@@ -1,7 +1,5 @@
 """The HTTP API of a synchronous `Cluster`, which has its event loop in another thread."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import urllib.request

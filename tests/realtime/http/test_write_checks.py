@@ -1,7 +1,5 @@
 """The HTTP API refuses the records that `produce` refuses."""
 
-from __future__ import annotations
-
 import zlib
 
 from tests.support.http_api import serving

@@ -1,7 +1,5 @@
 """A test of `kafka_session` sees the same cluster alone and in any order."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

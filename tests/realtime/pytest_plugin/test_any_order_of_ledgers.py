@@ -1,7 +1,5 @@
 """Any order of fixtures gives the same records, losses, missed records and duplicates as setting them up afresh."""
 
-from __future__ import annotations
-
 import json
 import random
 from pathlib import Path

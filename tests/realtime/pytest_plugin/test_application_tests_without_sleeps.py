@@ -4,8 +4,6 @@ They must pass however busy the machine is, so each wait has a long timeout. To 
 load, run this file in several processes at once.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`pytest --kafka-bootstrap`: the same tests on a cluster that runs elsewhere."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

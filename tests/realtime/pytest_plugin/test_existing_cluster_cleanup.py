@@ -1,7 +1,5 @@
 """`pytest --kafka-bootstrap`: the clean-up after a test, and what the closing summary says about it."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

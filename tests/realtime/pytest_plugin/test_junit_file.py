@@ -1,7 +1,5 @@
 """The JUnit file of pytest has what the terminal shows about a failed test."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

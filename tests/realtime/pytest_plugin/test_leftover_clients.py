@@ -1,7 +1,5 @@
 """A client that a test leaves open costs no other test any time."""
 
-from __future__ import annotations
-
 import gc
 import re
 import socket

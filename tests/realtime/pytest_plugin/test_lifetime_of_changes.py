@@ -1,7 +1,5 @@
 """What a fixture sets up in the shared cluster lasts as long as the fixture, and what a test changes as long as the test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.user_project import run_pytest

@@ -1,7 +1,5 @@
 """The plugin and the brokers' imports change nothing that belongs to other tests and tools."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.user_project import run_program, run_pytest

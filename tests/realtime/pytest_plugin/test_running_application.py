@@ -1,7 +1,5 @@
 """Many tests against one application that keeps running: each gets exactly its own records."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from pathlib import Path

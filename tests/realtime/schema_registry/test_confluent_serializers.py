@@ -1,7 +1,5 @@
 """The serializers of confluent-kafka use the schema registry beside the cluster, unmodified."""
 
-from __future__ import annotations
-
 import json
 import urllib.error
 import urllib.request

@@ -1,7 +1,5 @@
 """A simulation changes nothing for the other threads of its process, and they change nothing for it."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import logging

@@ -1,7 +1,5 @@
 """One failover test runs unchanged on sockets and in virtual time."""
 
-from __future__ import annotations
-
 import pytest
 from aiokafka import AIOKafkaProducer
 

@@ -3,8 +3,6 @@
 python -m tests.release.probes GROUP FILE
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from importlib import import_module

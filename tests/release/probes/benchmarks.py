@@ -1,7 +1,5 @@
 """Probes the piped tables, the JSON files and the exit codes of `minikafka bench`."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

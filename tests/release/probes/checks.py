@@ -1,7 +1,5 @@
 """Probes the JSON, the JUnit files and the exit codes of `minikafka check`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

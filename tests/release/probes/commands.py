@@ -1,7 +1,5 @@
 """Probes the commands that use a running cluster, which the environment variables name."""
 
-from __future__ import annotations
-
 import os
 import re
 from contextlib import chdir

@@ -1,7 +1,5 @@
 """Sends the requests of the probes to the HTTP API or to the schema registry."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager

@@ -1,7 +1,5 @@
 """Runs commands for the probes, and collects the facts about their outputs."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

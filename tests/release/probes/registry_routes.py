@@ -1,7 +1,5 @@
 """Probes the routes of the schema registry."""
 
-from __future__ import annotations
-
 import json
 
 from tests.release.probes.http_client import HttpClient

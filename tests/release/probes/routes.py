@@ -1,7 +1,5 @@
 """Probes the routes of the HTTP API. `running_cluster.py` calls these functions in their order."""
 
-from __future__ import annotations
-
 import json
 import re
 from http.client import HTTPResponse

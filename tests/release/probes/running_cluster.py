@@ -3,8 +3,6 @@
 Each probe finds the state that it needs, so no list in a response is empty by chance.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

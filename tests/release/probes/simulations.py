@@ -1,7 +1,5 @@
 """Probes the outputs and the exit codes of `minikafka matrix`."""
 
-from __future__ import annotations
-
 from tests.release.probes.prober import Prober, as_json
 
 

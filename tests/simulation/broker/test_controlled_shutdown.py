@@ -1,7 +1,5 @@
 """Elections after clean and unclean shutdowns of replicas 2 and 3. Broker 1 is the controller."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any

@@ -4,8 +4,6 @@ A client may use ten seconds of its quota at once, and Kafka's window forgets th
 later. So the rate goes up and down, and the tests measure many windows.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """What a slow or cut link between brokers does to their sessions and to the ISR."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """Well-known mistakes of applications are found and named, and correct applications are not accused."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

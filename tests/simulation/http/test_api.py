@@ -1,7 +1,5 @@
 """The HTTP API in virtual time: of a simulated cluster, asked by a program on another machine."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

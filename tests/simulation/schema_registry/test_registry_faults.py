@@ -1,7 +1,5 @@
 """The schema registry in virtual time: it is down for a while, and the leader of its topic crashes."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A seed gives the same trace hash in every process."""
 
-from __future__ import annotations
-
 import functools
 import json
 import os

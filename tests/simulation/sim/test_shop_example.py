@@ -1,7 +1,5 @@
 """The shop's worker, as its developers would test it."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import sim

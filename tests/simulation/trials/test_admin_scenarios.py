@@ -1,7 +1,5 @@
 """Without faults, each scenario of the profile `admin` runs to its end."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """Metadata and markers that arrive late break no rule under faults."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.runner.job import Job

@@ -1,7 +1,5 @@
 """Trials that reach a state which few seeds reach. They run in a worker, whose string hashes are fixed."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, patch
 
 import pytest

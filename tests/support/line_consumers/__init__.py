@@ -15,8 +15,6 @@ and `resume`. With `poll_ms`, kafkajs sends no heartbeats while it is busy.
 None of these libraries reveals the position at which it starts, so each program watches its own Fetch requests.
 """
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterable
 from pathlib import Path

@@ -13,8 +13,6 @@ record gets the header `number`. The result is `acked NUMBER PARTITION OFFSET` o
 is negative. The process exits if its input ends.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """The producers with aiokafka, kafka-python and confluent-kafka. This module does not import minikafka."""
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import logging

@@ -4,8 +4,6 @@ A scenario has topics and groups of its own, and ends at the first request whose
 So no late request can undo what a broker has confirmed to it. Rules A1 to A3: docs/maintainers/invariants.md.
 """
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence

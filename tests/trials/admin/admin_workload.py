@@ -1,7 +1,5 @@
 """Runs scenarios during a trial, and checks at its end what the brokers have confirmed (A1)."""
 
-from __future__ import annotations
-
 import asyncio
 from itertools import count, cycle
 from random import Random

@@ -1,7 +1,5 @@
 """Scenarios about the whole cluster: its description, users, tokens, quotas and permissions."""
 
-from __future__ import annotations
-
 import uuid
 
 from minikafka.cluster.client.connection import password_login

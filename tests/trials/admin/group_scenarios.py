@@ -1,7 +1,5 @@
 """Scenarios with groups of consumers: their offsets, their migration, and their deletion."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from collections.abc import Awaitable, Callable

@@ -1,7 +1,5 @@
 """Scenarios of clients that make the usual mistakes. Each mistake has one right error (A3)."""
 
-from __future__ import annotations
-
 import uuid
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """Scenarios with share groups: dead letters, aborted records, and changes of their offsets."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

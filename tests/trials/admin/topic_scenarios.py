@@ -1,7 +1,5 @@
 """Scenarios that create, change and delete topics, and write and read their records."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Scenarios with transactions: in a compacted topic, and for most of their timeout."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Every kind of fault by its name, for planted bugs that need one."""
 
-from __future__ import annotations
-
 from minikafka.sim.chaos import ALL_KINDS
 from tests.trials.faults.disk import DISK_KINDS
 from tests.trials.faults.group import GROUP_KINDS

@@ -4,8 +4,6 @@ After a clean shutdown a broker expects its logs to be complete, so this damage 
 detect than damage after a crash. Only the profiles `disks` and `files` draw these faults.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
 from random import Random

@@ -3,8 +3,6 @@
 The prefix of a host's name shows whether it runs a member.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

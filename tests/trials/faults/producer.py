@@ -3,8 +3,6 @@
 aiokafka sends one batch per partition at a time, Kafka's Java client five.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from random import Random

@@ -4,8 +4,6 @@ A fault starts only if the quorum is complete, because only one of three voters 
 at a time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from random import Random

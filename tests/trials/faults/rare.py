@@ -4,8 +4,6 @@ No profile draws them, because this would change the runs of existing seeds. The
 `busy_broker` in the profile `upkeep`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 No profile draws them: this would change the runs of existing seeds.
 """
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from random import Random

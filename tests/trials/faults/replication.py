@@ -4,8 +4,6 @@ They select their target: the leader of a partition, the link that carries its n
 the file of one replica.
 """
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 

@@ -3,8 +3,6 @@
 Only the profile `security` draws them.
 """
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 

@@ -1,7 +1,5 @@
 """Steps that several kinds of faults share."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 

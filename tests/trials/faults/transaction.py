@@ -3,8 +3,6 @@
 The prefix of a host's name shows whether it runs an application.
 """
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 

@@ -4,8 +4,6 @@ The checks are those of Jepsen's Kafka workload that need no transactions. They 
 because the final content of each partition is known.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ is `ok`; `fail` if the record was certainly not written; or `info` if that is un
 example after a timeout. Modelled on Jepsen's histories.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias

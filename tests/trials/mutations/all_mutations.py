@@ -5,8 +5,6 @@ reaches every caller, including the simulator's rules. Production code contains 
 planted bugs. `python tools/score_mutations.py --list` prints which rule detects which bug.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Iterator

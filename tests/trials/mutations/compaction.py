@@ -1,7 +1,5 @@
 """Planted bugs of compaction."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.log import compaction

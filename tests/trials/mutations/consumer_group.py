@@ -1,7 +1,5 @@
 """Planted bugs of groups with the consumer protocol (KIP-848)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

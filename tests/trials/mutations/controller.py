@@ -3,8 +3,6 @@
 They replace functions in the modules that call them.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

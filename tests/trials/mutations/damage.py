@@ -1,7 +1,5 @@
 """Planted bugs in the handling of damaged files, and of the files of users."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 from unittest.mock import patch

@@ -1,7 +1,5 @@
 """Planted bugs of followers and of responses to them: epochs, divergence, late responses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.fetch import fetch_operation, fetch_targets

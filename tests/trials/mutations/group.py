@@ -5,8 +5,6 @@ assigned before its previous owner has given it up. The coordinator of the class
 not track what members give up, so `late-member-stays` is its counterpart here.
 """
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import patch
 

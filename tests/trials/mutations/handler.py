@@ -1,7 +1,5 @@
 """Planted bugs of request handlers: exceptions that are not Kafka errors."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.apis import k01_fetch, k27_write_txn_markers

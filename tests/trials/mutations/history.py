@@ -1,7 +1,5 @@
 """Planted bugs that imitate bugs of Apache Kafka, and those that show the rules A1 to A3."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Planted bugs that show only if time passes between two steps of a broker, or if a marker is late."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Planted bugs of leaders: high watermark, changes of the ISR, responses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.apis import k02_list_offsets

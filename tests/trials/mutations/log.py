@@ -1,7 +1,5 @@
 """Planted bugs of logs and disks: recovery, epochs, retention, durability."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Planted bugs that a permitted loss could hide, on the same replica or another partition."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.log import recovery, segments

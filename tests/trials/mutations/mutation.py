@@ -3,8 +3,6 @@
 The bugs are in the other files of this folder; `all_mutations` has them all by id.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial, wraps

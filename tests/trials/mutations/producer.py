@@ -1,7 +1,5 @@
 """Planted bugs of idempotent producers: the producer state of logs, and its use."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import patch
 

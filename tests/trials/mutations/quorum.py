@@ -1,7 +1,5 @@
 """Planted bugs of the metadata quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 from unittest.mock import patch

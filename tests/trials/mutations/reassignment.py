@@ -1,7 +1,5 @@
 """Planted bugs of reassignments and of fetches from followers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.replicas import replica_manager

@@ -4,8 +4,6 @@ Each breaks one rule that no other planted bug breaks. tests/ablations/rules.py 
 bugs.
 """
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import patch
 

@@ -2,8 +2,6 @@
 coordinators.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Planted bugs of streams groups (KIP-1071)."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from minikafka.core.groups.state.streams_group import StreamsGroup

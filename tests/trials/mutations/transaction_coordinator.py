@@ -1,7 +1,5 @@
 """Planted bugs of transaction coordinators."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Planted bugs of partition leaders, consumers and committed offsets in transactions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.apis import produce_transactions

@@ -1,7 +1,5 @@
 """Planted bugs of the periodic work of brokers: retention, compaction and expiry."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

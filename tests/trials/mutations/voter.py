@@ -3,8 +3,6 @@
 Each breaks one rule that a module of `minikafka/core/quorum` states. KIP-630, KIP-853.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from functools import partial
 from typing import Any

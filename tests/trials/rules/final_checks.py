@@ -1,7 +1,5 @@
 """Rules that a trial checks after its cluster has recovered: L9, L12, R20, R21, and that no transaction is open."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from functools import partial
 

@@ -7,8 +7,6 @@ A consumer with a rack fetches from preferred read replicas (KIP-392). It sends 
 aiokafka does not support racks. The rules for Fetch responses check the fetched records.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

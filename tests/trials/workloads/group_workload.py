@@ -5,8 +5,6 @@ after a while. A record counts as processed when it is read, and groups that com
 commit after that. So such a group may read an acknowledged record twice, but must not skip one.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

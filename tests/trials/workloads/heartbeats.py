@@ -3,8 +3,6 @@
 Counterpart: AbstractHeartbeatRequestManager of the Java client. KIP-848, KIP-932.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field

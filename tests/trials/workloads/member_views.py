@@ -4,8 +4,6 @@ Two members may claim the same partition only if one of them was removed from th
 not yet received the response with that error (KIP-848).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from minikafka.core.base.ids import NO_OFFSET, TopicPartition

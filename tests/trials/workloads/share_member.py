@@ -7,8 +7,6 @@ of the trial it accepts all records.
 Counterpart: ShareConsumeRequestManager, ShareMembershipManager of the Java client.
 """
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from collections.abc import Mapping

@@ -8,8 +8,6 @@ topology epoch.
 Counterpart: StreamsMembershipManager, StreamsGroupHeartbeatRequestManager of the Java client.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -5,8 +5,6 @@ successful response to the commit, and do not have them if no commit was request
 both outcomes are correct. docs/maintainers/invariants.md has the rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 

@@ -9,8 +9,6 @@ The applications have to handle two quirks of aiokafka 0.14. aiokafka commits a 
 without the records whose send has failed. Its producer does not close after a fatal error.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator, Mapping
 from random import Random

@@ -1,7 +1,5 @@
 """The requests of a transactional client that only the trials send."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 

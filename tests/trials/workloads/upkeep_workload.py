@@ -5,8 +5,6 @@ open for long, and delete records while a topic is compacted. `check_retention_a
 `describe_unexpired_data` check what the brokers remove and keep.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from random import Random

@@ -1,7 +1,5 @@
 """Tasks of a broker: none outlives it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Generator
 

@@ -1,7 +1,5 @@
 """A broker put together: registration, decisions, forwarding, ids, the metadata log."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """An observer is notified when a broker applies metadata, becomes leader or responds."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

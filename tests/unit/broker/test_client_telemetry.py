@@ -1,7 +1,5 @@
 """Client metrics subscriptions and pushes."""
 
-from __future__ import annotations
-
 import random
 import uuid
 

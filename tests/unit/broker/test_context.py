@@ -1,7 +1,5 @@
 """What a handler learns about the permissions of a client."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import pytest

@@ -1,7 +1,5 @@
 """Envelopes: the controller reads what the broker of the client has written."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.envelope import unwrap_request, unwrap_response, wrap_request, wrap_response

@@ -1,7 +1,5 @@
 """A broker's registration and heartbeats, sent to a real controller over a scripted channel."""
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from collections.abc import Callable

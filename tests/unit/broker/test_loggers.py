@@ -1,7 +1,5 @@
 """Levels of loggers as configs of a broker."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 

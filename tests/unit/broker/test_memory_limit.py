@@ -1,7 +1,5 @@
 """Tests of minikafka.broker.memory_limit."""
 
-from __future__ import annotations
-
 import logging
 from typing import Any
 

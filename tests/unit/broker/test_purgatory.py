@@ -1,7 +1,5 @@
 """Where requests wait: conditions wake them, deadlines end them, nothing is left behind."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """What can be said of a cause from outside."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

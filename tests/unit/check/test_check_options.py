@@ -1,7 +1,5 @@
 """The options of a check, and the errors for wrong ones."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A check reports what it did to the program's arguments, with a verdict and without one."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

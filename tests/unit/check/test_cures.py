@@ -1,7 +1,5 @@
 """The cures of each cause, as they are printed for a client library and its settings."""
 
-from __future__ import annotations
-
 import ast
 import re
 from itertools import combinations

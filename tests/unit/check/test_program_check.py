@@ -1,7 +1,5 @@
 """The verdict of a program, from the runs that have ended."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

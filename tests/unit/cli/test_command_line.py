@@ -1,7 +1,5 @@
 """Every failure of the command line is one line, with the right exit code."""
 
-from __future__ import annotations
-
 import re
 import sys
 

@@ -1,7 +1,5 @@
 """Configs for all brokers of a cluster, and unknown names."""
 
-from __future__ import annotations
-
 import warnings
 
 import pytest

@@ -1,7 +1,5 @@
 """The argument `hosts` lets clients reach a cluster's schema registry under other names."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from http.client import HTTPConnection
 

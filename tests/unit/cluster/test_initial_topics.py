@@ -1,7 +1,5 @@
 """The argument `topics` creates topics before the cluster admits clients."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import Cluster, KafkaError

@@ -1,7 +1,5 @@
 """Waiting for a condition: woken by changes, given up with the state shown."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """One broker by itself: what follows from its options, and how it ends when its disk fails."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from dataclasses import replace

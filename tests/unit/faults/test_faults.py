@@ -1,7 +1,5 @@
 """A fault has one name, describes itself, and applies itself to clusters and simulations."""
 
-from __future__ import annotations
-
 import struct
 from contextlib import suppress
 from math import inf, nan

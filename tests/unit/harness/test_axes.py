@@ -1,7 +1,5 @@
 """Axes cover their values with few round numbers."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.harness.axes import format_number, linear_axis, log_axis, time_axis

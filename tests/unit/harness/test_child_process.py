@@ -1,7 +1,5 @@
 """A command's lines, its input and its end."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

@@ -1,7 +1,5 @@
 """The variables of Kafka's container images give the configs that those images write."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

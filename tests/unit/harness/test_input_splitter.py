@@ -1,7 +1,5 @@
 """An input gives the same entries in whichever pieces it arrives."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`produce --schema FILE` finds the types that a project keeps in other files."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Passwords stay out of everything that a check writes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

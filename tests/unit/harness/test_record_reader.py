@@ -1,7 +1,5 @@
 """A file of `--input` is read as what it is, or is refused."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

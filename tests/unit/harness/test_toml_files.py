@@ -1,7 +1,5 @@
 """A TOML file cannot exhaust memory or the stack."""
 
-from __future__ import annotations
-
 import tomllib
 
 import pytest

@@ -1,7 +1,5 @@
 """The files of the console: paths, headers and references."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The steps that the console's history makes of the cluster's events."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

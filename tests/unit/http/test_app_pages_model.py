@@ -1,7 +1,5 @@
 """The console's model without its page: the server's state replaces its own."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

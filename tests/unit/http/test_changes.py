@@ -1,7 +1,5 @@
 """Events for the offsets that have moved between two polls."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import AsyncCluster

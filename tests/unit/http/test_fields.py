@@ -1,7 +1,5 @@
 """Valid values of requests, and the errors for invalid ones."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

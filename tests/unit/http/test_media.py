@@ -1,7 +1,5 @@
 """JSON and MessagePack: choice of the format, encoding, decoding, invalid bodies."""
 
-from __future__ import annotations
-
 import msgpack
 import pytest
 from hypothesis import given

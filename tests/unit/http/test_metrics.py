@@ -1,7 +1,5 @@
 """The text format of the metrics."""
 
-from __future__ import annotations
-
 import re
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState

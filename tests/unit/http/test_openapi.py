@@ -1,7 +1,5 @@
 """The OpenAPI document is complete and valid."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The search for the route of a request, and its parameters."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.net.http.errors import HttpError

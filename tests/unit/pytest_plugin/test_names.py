@@ -1,7 +1,5 @@
 """A project's own options, settings and fixtures work even if they have one of our names."""
 
-from __future__ import annotations
-
 import pytest
 
 pytestmark = pytest.mark.realtime

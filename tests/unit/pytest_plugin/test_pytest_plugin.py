@@ -1,7 +1,5 @@
 """The pytest plugin is cheap to import, and provides clusters and seeds on request."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import os

@@ -1,7 +1,5 @@
 """A test gets the same cluster in every run, and `--kafka-seed` gives it another."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """JSON becomes the bytes that other libraries write, and comes back as the same JSON."""
 
-from __future__ import annotations
-
 import io
 import json
 from datetime import date

@@ -1,7 +1,5 @@
 """A value keeps its meaning for other libraries, or is refused with the name of its field."""
 
-from __future__ import annotations
-
 import io
 import json
 import sys

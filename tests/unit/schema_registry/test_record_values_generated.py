@@ -3,8 +3,6 @@
 `MINIKAFKA_SCHEMA_EXAMPLES=5000` tries more than the gate does.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import os

@@ -1,7 +1,5 @@
 """The topic of the schema registry."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import nullcontext
 from typing import Any

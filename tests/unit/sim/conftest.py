@@ -1,7 +1,5 @@
 """Check that a test of an invariant fails without it, and clean up after crashed clients."""
 
-from __future__ import annotations
-
 import gc
 import inspect
 import logging

@@ -1,7 +1,5 @@
 """The cluster recovers from every kind of fault."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable

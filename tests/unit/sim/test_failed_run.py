@@ -1,7 +1,5 @@
 """The report of a failed run escapes text that comes from users."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """A cluster on simulated machines, as a scenario has it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from typing import Any
 

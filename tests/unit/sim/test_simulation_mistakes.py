@@ -1,7 +1,5 @@
 """A wrong call in a scenario is an error: a fault that does not happen would let every test pass."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

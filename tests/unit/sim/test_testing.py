@@ -1,7 +1,5 @@
 """`sim.test` creates a test function that runs many seeds and reports failures."""
 
-from __future__ import annotations
-
 import inspect
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Each function does the same on every system; `make windows` runs these tests, too."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """The Kafka classes of testcontainers, served without Docker."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from urllib.request import urlopen

@@ -1,7 +1,5 @@
 """`python -m tests.trials one` and `sweep`: verdicts, exit codes and replays."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Client authentication in simulations."""
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 

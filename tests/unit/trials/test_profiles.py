@@ -1,7 +1,5 @@
 """The profiles from which random trials are generated."""
 
-from __future__ import annotations
-
 from random import Random
 
 from minikafka.core.config.values import BrokerConfig

@@ -1,7 +1,5 @@
 """A trial as a written test, and its simplifications."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

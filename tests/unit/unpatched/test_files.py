@@ -1,7 +1,5 @@
 """The stand-ins for `pathlib` and `shutil` behave like the originals, and ignore replaced modules."""
 
-from __future__ import annotations
-
 import pathlib
 import sys
 from unittest import mock

@@ -5,8 +5,6 @@ would otherwise keep its place among the connections. Other requests take effect
 had stayed.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Awaitable, Callable
 from typing import cast

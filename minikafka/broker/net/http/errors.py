@@ -3,8 +3,6 @@
 Every error has the same body: `{"error": {"name": ..., "code": ..., "message": ...}}`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

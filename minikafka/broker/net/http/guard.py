@@ -6,8 +6,6 @@ an attacker could resolve to this machine (Host: DNS rebinding). IP addresses ar
 machines can reach the server, it also needs a token.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 lazy import hmac
 lazy import ipaddress

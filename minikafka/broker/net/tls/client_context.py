@@ -1,7 +1,5 @@
 """The TLS settings of a client. Counterparts: SslFactory, DefaultSslEngineFactory."""
 
-from __future__ import annotations
-
 import ssl
 
 from minikafka.broker.net.tls.keystores import read_keystore, read_truststore

@@ -4,8 +4,6 @@ The format is recognized by the content: keytool writes PKCS#12 even to files na
 Counterpart: org.apache.kafka.common.security.ssl.DefaultSslEngineFactory; KIP-651.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 lazy from cryptography.hazmat.primitives import serialization
 lazy from cryptography.hazmat.primitives.serialization import pkcs12

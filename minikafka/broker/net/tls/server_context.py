@@ -3,8 +3,6 @@
 Counterparts: SslFactory, DefaultSslEngineFactory.
 """
 
-from __future__ import annotations
-
 import re
 import ssl
 from collections.abc import Iterator

@@ -7,8 +7,6 @@ handshake is under way, so that a stopping server could not close them.
 DIVERGENCE(tls-alerts): OpenSSL chooses other alerts than Java.
 """
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Callable, Iterable
 from contextlib import suppress

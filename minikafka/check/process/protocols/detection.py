@@ -1,7 +1,5 @@
 """Recognizes the protocol of a connection by the program's first bytes."""
 
-from __future__ import annotations
-
 import re
 
 from minikafka.check.process.protocols.http import Http

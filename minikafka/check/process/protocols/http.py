@@ -1,7 +1,5 @@
 """The requests of HTTP/1."""
 
-from __future__ import annotations
-
 import re
 
 from minikafka.check.process.protocols.messages import Message, Protocol, Statement, take_bytes

@@ -1,7 +1,5 @@
 """The messages and statements of a connection, whatever its protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 

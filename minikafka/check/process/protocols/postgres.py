@@ -1,7 +1,5 @@
 """The messages of PostgreSQL: simple queries, prepared statements and COPY."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """The commands of Redis."""
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from functools import partial

@@ -1,7 +1,5 @@
 """Sets of ASCII characters, as integers with one bit for each character."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType

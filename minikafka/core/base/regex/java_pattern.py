@@ -5,8 +5,6 @@ starts a search of its own. A pattern that needs backtracking, and a caller that
 groups, get a translation for Python's `re` instead.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Iterator

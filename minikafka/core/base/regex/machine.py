@@ -5,8 +5,6 @@ follows all alternatives at the same time, so its time is proportional to the le
 times the length of the program.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import TypeAlias
 

@@ -4,8 +4,6 @@ Counterpart: GroupMetadataManager.classicGroupJoin, classicGroupLeave. KIP-62, K
 KIP-394, KIP-800, KIP-814.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError

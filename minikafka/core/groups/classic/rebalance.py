@@ -10,8 +10,6 @@ Rules of this file
     (KIP-429). In the second case, they join again after they have revoked partitions.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.event_reasons import RebalanceReason

@@ -3,8 +3,6 @@
 Counterpart: GroupMetadataManager.classicGroupSync, classicGroupHeartbeat. KIP-62, KIP-559.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -6,8 +6,6 @@ if the member has partitions to revoke or to get. No request waits for other mem
 Counterpart: classicGroupJoinToConsumerGroup and similar in GroupMetadataManager. KIP-848.
 """
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment

@@ -13,8 +13,6 @@ Rules of this file
     All records of a change are one batch, and nothing changes except by these records.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from types import MappingProxyType
 

@@ -9,8 +9,6 @@ heartbeat interval, and does not request the assignment again. With the safeguar
 therefore repeats an assignment until the member has confirmed it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -5,8 +5,6 @@ a scan of all topics. The next heartbeat returns the result.
 Counterpart: GroupMetadataManager.maybeUpdateRegularExpressions, refreshRegularExpressions. KIP-848.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 

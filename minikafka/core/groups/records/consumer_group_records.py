@@ -6,8 +6,6 @@ Counterpart: GroupCoordinatorRecordHelpers and the generated classes ConsumerGro
 ConsumerGroup*Value. KIP-848, KIP-1101, KIP-1251, KIP-1263.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NamedTuple, TypeAlias
 

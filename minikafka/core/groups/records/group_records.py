@@ -7,8 +7,6 @@ Counterpart: GroupCoordinatorRecordHelpers, GroupCoordinatorRecordSerde and the 
 OffsetCommitKey, OffsetCommitValue, GroupMetadataKey, GroupMetadataValue. KIP-848, KIP-915.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from typing import NamedTuple, TypeAlias

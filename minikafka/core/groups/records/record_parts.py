@@ -1,7 +1,5 @@
 """The storage format of the records of consumer, share and streams groups."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

@@ -6,8 +6,6 @@ Counterpart: GroupCoordinatorRecordHelpers and the generated classes ShareGroup*
 ShareGroup*Value. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, TypeAlias
 

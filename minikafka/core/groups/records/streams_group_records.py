@@ -5,8 +5,6 @@ Counterpart: StreamsCoordinatorRecordHelpers and the generated classes StreamsGr
 StreamsGroup*Value. KIP-1071, KIP-1263, KIP-1331.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple, TypeAlias
 

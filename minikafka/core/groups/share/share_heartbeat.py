@@ -10,8 +10,6 @@ Rules of this file
     Only partitions that have share state are assigned.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec.structs import replace

@@ -3,8 +3,6 @@
 Counterpart: the parts of GroupMetadataManager that deal with ShareGroup. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace

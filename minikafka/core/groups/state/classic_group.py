@@ -10,8 +10,6 @@ Rules of this file
     A protocol is a candidate if every member supports it.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Container, Mapping, Sequence
 from enum import Enum

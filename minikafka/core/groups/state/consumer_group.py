@@ -10,8 +10,6 @@ Rules of this file
     Members keep the order in which they joined.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, IntEnum
 

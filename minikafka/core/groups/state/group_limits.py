@@ -1,7 +1,5 @@
 """The configs of group coordinators. Counterpart: GroupCoordinatorConfig, ShareGroupConfig."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 

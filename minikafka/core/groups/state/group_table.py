@@ -1,7 +1,5 @@
 """The state that all parts of a group coordinator share: groups, deadlines, and configs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from functools import cached_property
 from typing import TypeAlias

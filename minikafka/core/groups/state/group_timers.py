@@ -1,7 +1,5 @@
 """Named deadlines of groups, such as session timeouts. Counterpart: CoordinatorTimer."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from heapq import heapify, heappop, heappush
 from typing import TypeAlias

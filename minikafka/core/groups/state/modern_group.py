@@ -5,8 +5,6 @@ throwIf methods of GroupCoordinatorService and GroupMetadataManager. KIP-345, KI
 KIP-1071.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from typing import Any, ClassVar
 

@@ -5,8 +5,6 @@ others. A partition can be assigned only if it has share state.
 Counterpart: org.apache.kafka.coordinator.group.modern.share.ShareGroup, ShareGroupMember. KIP-932.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from msgspec.structs import replace

@@ -11,8 +11,6 @@ Rules of this file
     group is not ready and gets no tasks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
 

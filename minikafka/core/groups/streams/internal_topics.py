@@ -7,8 +7,6 @@ Counterpart: InternalTopicManager, RepartitionTopics, CopartitionedTopicsEnforce
 KIP-1071.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
 

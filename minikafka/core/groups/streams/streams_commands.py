@@ -3,8 +3,6 @@
 Counterpart: the throwIf methods of GroupCoordinatorService and GroupMetadataManager. KIP-1071.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 

@@ -12,8 +12,6 @@ Rules of this file
     4. The member takes one step towards its target; see `task_reconciliation`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace

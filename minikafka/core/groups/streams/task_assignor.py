@@ -6,8 +6,6 @@ Standby tasks follow the same order. No process gets two copies of a task.
 Counterpart: StickyTaskAssignor, ProcessState. KIP-1071.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 

@@ -10,8 +10,6 @@ Rules of this file
        A standby task stays one until the member gets the task as an active one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec.structs import replace

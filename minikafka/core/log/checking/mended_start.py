@@ -5,8 +5,6 @@ recovery point, and valid batches after the damage. Without any of them, an inco
 a power loss leaves, and it is removed as in Kafka.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset

@@ -3,8 +3,6 @@
 Without this, only a reader would find damage, perhaps after the last good copy has gone.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 
 from minikafka.core.log.log_memory import DamagedRecords

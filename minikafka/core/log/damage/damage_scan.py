@@ -4,8 +4,6 @@ A CRC covers neither the base offset nor the leader epoch of a batch. So these m
 neighbours of the batch, and with what is known about the log.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import chain

@@ -6,8 +6,6 @@ damaged bytes are in a file beside the log, whose name has the offsets. These fi
 record of the holes, so a user who deletes one gives up its records.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import NamedTuple

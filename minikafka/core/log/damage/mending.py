@@ -4,8 +4,6 @@ Damaged bytes are durable in a file beside the log before they leave the log, an
 stays.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ Rules of this file
     only-own-files: A broker reads, changes and deletes only files with the names that it writes.
 """
 
-from __future__ import annotations
-
 import re
 
 from minikafka.core.log.storage import Storage

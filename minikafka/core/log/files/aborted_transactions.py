@@ -6,8 +6,6 @@ Layout of an entry (big endian): version i16, which is 0, producer id i64, first
 offset i64, last stable offset i64.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable
 from typing import NamedTuple

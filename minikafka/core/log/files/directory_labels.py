@@ -3,8 +3,6 @@
 Counterpart: PartitionMetadataFile. KIP-516.
 """
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import TopicId, format_base64_uuid, parse_base64_uuid
 from minikafka.core.log.files.unreadable_file import UnreadableFile
 

@@ -10,8 +10,6 @@ The first line is the version, which is 0, and the second one the number of entr
 has no entries. Counterparts: CheckpointFile, OffsetCheckpointFile, LeaderEpochCheckpointFile.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicPartition

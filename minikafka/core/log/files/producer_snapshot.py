@@ -8,8 +8,6 @@ entries i32. An entry has the fields of `SnapshotProducer` in that order: i64, i
 i64, i32, i64.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The error for a file whose content does not have the format of its name."""
 
-from __future__ import annotations
-
 
 class UnreadableFile(Exception):
     """A file is damaged, or has another format.

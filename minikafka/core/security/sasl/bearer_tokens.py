@@ -4,8 +4,6 @@ A broker accepts tokens without a signature, unless it has a key set. Counterpar
 OAuthBearerUnsecuredValidatorCallbackHandler, BrokerJwtValidator; KIP-255, KIP-768.
 """
 
-from __future__ import annotations
-
 import json
 from base64 import urlsafe_b64encode
 from binascii import URLSAFE_BASE64_ALPHABET, a2b_base64

@@ -3,8 +3,6 @@
 Counterparts: PlainLoginModule, ScramSaslClient.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 from base64 import b64decode, b64encode

@@ -4,8 +4,6 @@ Counterparts: PlainSaslServer, PlainServerCallbackHandler, OAuthBearerSaslServer
 OAuthBearerClientInitialResponse.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 

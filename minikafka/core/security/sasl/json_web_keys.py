@@ -5,8 +5,6 @@ choice differs from Kafka's: it needs a `kid`, and binds a key to one algorithm.
 Counterpart: VerificationJwkSelector of jose4j, which Kafka uses.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from types import MappingProxyType

@@ -5,8 +5,6 @@ option, because it may be a password. Counterparts: JaasConfig, sun.security.pro
 PlainServerCallbackHandler; KIP-85.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

@@ -5,8 +5,6 @@ If the session can expire, the client first authenticates again over the same co
 Counterparts: SaslServerAuthenticator, KafkaChannel; KIP-43, KIP-152, KIP-368.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import Enum, auto
 from typing import Protocol

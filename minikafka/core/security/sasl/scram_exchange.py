@@ -1,7 +1,5 @@
 """SASL/SCRAM (RFC 5802). Counterparts: ScramSaslServer, ScramMessages, ScramFormatter; KIP-84."""
 
-from __future__ import annotations
-
 import binascii
 import hashlib
 import hmac

@@ -4,8 +4,6 @@ Keys are elliptic (P-256): a new one takes less than a millisecond. Certificates
 day before, because the clocks of brokers and clients can differ.
 """
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Iterable
 from datetime import UTC, datetime, timedelta

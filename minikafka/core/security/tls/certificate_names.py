@@ -3,8 +3,6 @@
 Counterparts: javax.security.auth.x500.X500Principal.getName, SslPrincipalMapper; KIP-371.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import lru_cache

@@ -4,8 +4,6 @@ OpenSSL needs each boundary on a line of its own, and Python's `ssl` needs ASCII
 have comments, indentation, no line breaks at all, or `\n` as two characters.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b64decode, b64encode
 

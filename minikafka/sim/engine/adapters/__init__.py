@@ -3,8 +3,6 @@
 The adapters for aiokafka and aiohttp patch their library only if it is imported before the run starts.
 """
 
-from __future__ import annotations
-
 from minikafka.sim.engine.adapters.aiohttp import clear_aiohttp_date_cache
 from minikafka.sim.engine.adapters.aiokafka import make_aiokafka_deterministic
 from minikafka.sim.engine.adapters.anyio import run_anyio_workers_inline

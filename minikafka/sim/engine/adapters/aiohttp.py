@@ -1,7 +1,5 @@
 """Adapter for aiohttp: sockets that are created before they connect, and the cached date."""
 
-from __future__ import annotations
-
 import sys
 
 lazy from minikafka.sim.engine.loop import SimLoop

@@ -3,8 +3,6 @@
 Tested with aiokafka 0.12 to 0.15. The tests of this module fail if a release moves a name.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 import zlib

@@ -7,8 +7,6 @@ The adapter replaces methods of anyio's backend, which every reference to `anyio
 leads to. Tested with anyio 4.0 and 4.17. Without these methods, the run refuses the thread as usual.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import threading

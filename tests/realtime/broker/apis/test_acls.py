@@ -1,7 +1,5 @@
 """ACLs in a cluster of several brokers, whose controller decides for all of them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Literal
 

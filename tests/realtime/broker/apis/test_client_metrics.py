@@ -1,7 +1,5 @@
 """A real client pushes its metrics, and a test reads them."""
 
-from __future__ import annotations
-
 from confluent_kafka import Producer
 
 from minikafka import Cluster

@@ -1,7 +1,5 @@
 """Delegation tokens over a listener with SASL."""
 
-from __future__ import annotations
-
 from minikafka import Cluster
 from tests.support.token_conversation import ANSWERS, CONFIG, USERS, conversation
 

@@ -4,8 +4,6 @@ An error that the client retries ends in a delivered record. Any other error rea
 application. The client's other partition never notices.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from typing import Any, TypeAlias

@@ -1,7 +1,5 @@
 """Consumer groups of unmodified clients, alone and mixed, on real sockets."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """What committed offsets guarantee, tested with unmodified clients."""
 
-from __future__ import annotations
-
 import gc
 import signal
 import subprocess

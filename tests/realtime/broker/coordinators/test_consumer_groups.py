@@ -1,7 +1,5 @@
 """Consumer groups of the consumer protocol (KIP-848): unmodified librdkafka, on real sockets."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

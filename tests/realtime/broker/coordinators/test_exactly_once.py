@@ -3,8 +3,6 @@
 What comes out is what went in, once and in order, in each partition (KIP-98, KIP-447).
 """
 
-from __future__ import annotations
-
 import gc
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Which records of aborted and committed transactions each isolation level returns."""
 
-from __future__ import annotations
-
 import gc
 
 import pytest

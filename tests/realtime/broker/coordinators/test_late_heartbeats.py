@@ -1,7 +1,5 @@
 """librdkafka discards a heartbeat response that takes longer than the heartbeat interval."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 import pytest

@@ -1,7 +1,5 @@
 """Five members of different client libraries join and leave a group with twelve partitions."""
 
-from __future__ import annotations
-
 import gc
 import struct
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A streams group as a test sees it: members, what they read, and time that passes at once."""
 
-from __future__ import annotations
-
 import asyncio
 from random import Random
 

@@ -1,7 +1,5 @@
 """Transactions of unmodified producers, read by unmodified consumers of what is committed."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import uuid

@@ -1,7 +1,5 @@
 """Consumers that know their rack read there, and read all of it (KIP-392)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 Each test has a cluster of its own, whose brokers' links are cut and healed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

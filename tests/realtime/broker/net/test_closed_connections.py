@@ -1,7 +1,5 @@
 """A connection that a broker closes is in `requests` and in the failure report, with its reason."""
 
-from __future__ import annotations
-
 import socket
 import struct
 from collections.abc import Iterator

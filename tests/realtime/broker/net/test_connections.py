@@ -1,7 +1,5 @@
 """`cluster.connections` shows each connection of a client, and why it ended."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Requests that a client sends without waiting for responses, on one connection."""
 
-from __future__ import annotations
-
 from minikafka import Cluster
 from tests.conformance.batches import batch
 from tests.conformance.raw_client import RawClient, build, decode_response, encode_request, frame

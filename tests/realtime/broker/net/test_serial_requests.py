@@ -1,7 +1,5 @@
 """A connection serves one request at a time, however many the client has in flight."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

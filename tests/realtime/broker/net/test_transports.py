@@ -1,7 +1,5 @@
 """The same scenario end to end, whichever way the brokers reach each other."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

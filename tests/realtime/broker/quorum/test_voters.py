@@ -1,7 +1,5 @@
 """The metadata quorum of a running cluster: snapshots, replaced disks, voters that change."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

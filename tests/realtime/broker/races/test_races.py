@@ -1,7 +1,5 @@
 """With `races=True`, a real client loses each of Kafka's four races, and one that retries gets through."""
 
-from __future__ import annotations
-
 import gc
 import re
 import sys

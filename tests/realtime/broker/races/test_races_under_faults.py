@@ -1,7 +1,5 @@
 """With `races=True`, no fault makes a broker raise an exception, and neither does closing the cluster under load."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

@@ -1,7 +1,5 @@
 """Forced compaction of a topic, as clients and new replicas see it."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import AsyncCluster, Cluster, ErrorCode, KafkaError

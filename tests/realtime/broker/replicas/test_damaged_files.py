@@ -4,8 +4,6 @@ A seed draws the file, the damage, the replica, `min.insync.replicas`, the size 
 order of the stops and of the starts.
 """
 
-from __future__ import annotations
-
 import shutil
 import signal
 from contextlib import ExitStack, closing

@@ -1,7 +1,5 @@
 """A cluster that keeps deleting its records runs without end in bounded memory and disk space."""
 
-from __future__ import annotations
-
 import tempfile
 
 import pytest

@@ -3,8 +3,6 @@
 With idempotence it is there once and in its place, without it twice.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Fault rules for single requests on a running cluster, seen from a real connection."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """The times and offsets of a real client's requests, and which of its requests count as idle."""
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
 

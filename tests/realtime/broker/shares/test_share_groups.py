@@ -1,7 +1,5 @@
 """Share groups (KIP-932): unmodified librdkafka, on real sockets."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack

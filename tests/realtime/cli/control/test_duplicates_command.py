@@ -1,7 +1,5 @@
 """`minikafka duplicates`, with the HTTP API and over Kafka's protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """`minikafka status`, `crash` and the like against a running `minikafka up`."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

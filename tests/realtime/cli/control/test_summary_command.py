@@ -1,7 +1,5 @@
 """The summary and its likely causes, on the command line and over HTTP."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import closing
 from typing import Any

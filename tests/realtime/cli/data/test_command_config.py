@@ -1,7 +1,5 @@
 """`minikafka topics`, `produce` and `consume` on secured listeners, with `--command-config`."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Callable, Iterator, Mapping

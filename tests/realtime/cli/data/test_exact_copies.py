@@ -1,7 +1,5 @@
 """`consume | produce` copies a topic exactly, or one of them fails."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

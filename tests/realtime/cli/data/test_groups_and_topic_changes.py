@@ -1,7 +1,5 @@
 """`minikafka groups`, and the commands and routes that change topics."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen

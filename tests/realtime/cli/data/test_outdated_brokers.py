@@ -1,7 +1,5 @@
 """The commands compare the brokers' answers, and say so if the outcome of a change is unknown."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from typing import Any

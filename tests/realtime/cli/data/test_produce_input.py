@@ -1,7 +1,5 @@
 """`produce` reads its input as what it is, or refuses it as early as it can."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

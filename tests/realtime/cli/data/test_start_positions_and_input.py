@@ -1,7 +1,5 @@
 """Where `consume` and `groups reset` start, and what `produce` and `--input` write."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from contextlib import aclosing

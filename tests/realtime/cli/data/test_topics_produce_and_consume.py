@@ -1,7 +1,5 @@
 """`minikafka topics`, `produce` and `consume` against a cluster, over TCP."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """`minikafka up --detach`, `down` and `--exit-with`."""
 
-from __future__ import annotations
-
 import json
 import socket
 import subprocess

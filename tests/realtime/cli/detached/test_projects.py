@@ -1,7 +1,5 @@
 """A detached cluster on the second day: changed, broken or upgraded, and beside another project."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

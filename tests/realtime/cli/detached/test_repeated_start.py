@@ -1,7 +1,5 @@
 """`up -d` with a project file, with fewer options than before, and with a folder that is in trouble."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import socket

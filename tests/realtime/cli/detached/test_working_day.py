@@ -1,7 +1,5 @@
 """A working day with a detached cluster, after an installation by `uv tool` from a git URL."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

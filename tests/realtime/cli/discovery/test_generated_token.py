@@ -1,7 +1,5 @@
 """A cluster whose clients must log in generates a token, which reaches our commands and a terminal, but no pipe."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A command takes its brokers, HTTP API and registry from the same cluster."""
 
-from __future__ import annotations
-
 import json
 import socket
 import sys

@@ -1,7 +1,5 @@
 """In drawn sequences of starts, edits and commands, no command guesses among a project's clusters."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import contextmanager
 

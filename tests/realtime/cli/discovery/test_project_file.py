@@ -1,7 +1,5 @@
 """Where a project file applies, it names the cluster of every command."""
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The commands give the same results if a Dask worker dies, and say so if the scheduler does."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

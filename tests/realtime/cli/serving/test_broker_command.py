@@ -1,7 +1,5 @@
 """`minikafka broker` as a process: its line, its end, its refusals."""
 
-from __future__ import annotations
-
 import signal
 import socket
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Three voters in three processes: one is killed under load, and nothing acknowledged is lost."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """`up --containers` and the ports of `--from-env`, with network namespaces in place of Docker."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

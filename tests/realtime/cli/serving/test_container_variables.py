@@ -1,7 +1,5 @@
 """The command of the image runs what the variables of a compose file describe."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

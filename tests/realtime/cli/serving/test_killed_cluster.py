@@ -1,7 +1,5 @@
 """SIGKILL of `minikafka up --data` under load loses nothing that was acknowledged."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import random

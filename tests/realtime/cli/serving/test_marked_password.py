@@ -1,7 +1,5 @@
 """A password that the user has not typed appears in no output, log or response, and in no file that others can read."""
 
-from __future__ import annotations
-
 import json
 import os
 import stat

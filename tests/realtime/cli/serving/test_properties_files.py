@@ -1,7 +1,5 @@
 """`--properties`: files with the settings that Apache Kafka ships for each kind of node."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import signal

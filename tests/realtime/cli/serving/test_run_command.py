@@ -1,7 +1,5 @@
 """`minikafka run` as a process: what its command gets, its exit code, and signals."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

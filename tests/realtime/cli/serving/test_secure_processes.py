@@ -1,7 +1,5 @@
 """`minikafka up` and `minikafka broker` with the security of a server.properties."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys
@@ -18,7 +16,7 @@ from tests.support.processes import free_ports
 from tests.support.signed_tokens import accepts_password
 
 COMMAND = [sys.executable, "-m", "minikafka"]
-Process: TypeAlias = "subprocess.Popen[str]"
+type Process = subprocess.Popen[str]
 Start: TypeAlias = Callable[..., Process]
 JAAS = f"""KafkaServer {{
   {PLAIN_MODULE} required username="admin" password="a" user_admin="a" user_shop="s";

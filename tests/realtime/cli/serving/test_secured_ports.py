@@ -3,8 +3,6 @@
 Each cluster has a network of its own, in which `port_judge` finds and tries the ports.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

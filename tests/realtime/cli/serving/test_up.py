@@ -1,7 +1,5 @@
 """`minikafka up` as a process: its output, its shutdown and its errors."""
 
-from __future__ import annotations
-
 import resource
 import signal
 import socket

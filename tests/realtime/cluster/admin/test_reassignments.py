@@ -1,7 +1,5 @@
 """A cluster grows, partitions move onto the new broker, and an old one is retired."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The idempotent API guides a user who numbers the batches."""
 
-from __future__ import annotations
-
 import httpx
 import pytest
 

@@ -1,7 +1,5 @@
 """`set_link` limits the bandwidth and varies the delay. Load only makes the times longer."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

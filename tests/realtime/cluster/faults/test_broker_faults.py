@@ -1,7 +1,5 @@
 """Faults of brokers on real sockets: what clients, other brokers and disks see of each."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

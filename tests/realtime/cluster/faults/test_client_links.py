@@ -1,7 +1,5 @@
 """Links between clients and brokers, by client id."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

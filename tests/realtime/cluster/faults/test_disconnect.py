@@ -1,7 +1,5 @@
 """`network.disconnect` exists in Python, the simulator, HTTP, the command line and stories."""
 
-from __future__ import annotations
-
 import asyncio
 import struct
 from contextlib import suppress

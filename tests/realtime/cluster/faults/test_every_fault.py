@@ -4,8 +4,6 @@ All three act on a process of `minikafka up`, and are observed from outside. The
 inside that process, on the cluster that the command has built.
 """
 
-from __future__ import annotations
-
 import json
 import ssl
 import time

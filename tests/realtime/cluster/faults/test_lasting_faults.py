@@ -1,7 +1,5 @@
 """`restore`, `minikafka up -d` and a lingering cluster end every lasting fault, as a client sees it."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 import urllib.error

@@ -1,7 +1,5 @@
 """A broker crashes, and restarts with the data that it had written."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A broker returns with another port, release or config."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 

@@ -1,7 +1,5 @@
 """`freeze_metadata` lets one broker send old metadata to clients."""
 
-from __future__ import annotations
-
 import pytest
 from aiokafka.client import AIOKafkaClient
 from aiokafka.protocol.coordination import FindCoordinatorRequest

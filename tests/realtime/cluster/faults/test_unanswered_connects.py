@@ -1,7 +1,5 @@
 """Connects get no answer after `network.drop_connects`, and after a power loss."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

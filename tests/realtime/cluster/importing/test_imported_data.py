@@ -1,7 +1,5 @@
 """Clients find the records and offsets of an imported log directory of Apache Kafka."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Clusters that start with the topics of Apache Kafka's log directories."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Unmodified clients of one cluster, each over another listener."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

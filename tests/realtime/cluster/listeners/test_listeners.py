@@ -1,7 +1,5 @@
 """Where brokers listen, and which addresses clients get, over real sockets."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

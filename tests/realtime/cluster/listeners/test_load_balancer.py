@@ -1,7 +1,5 @@
 """`cluster.load_balancer` outlives the brokers and their addresses."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 

@@ -1,7 +1,5 @@
 """Default listeners accept both loopback addresses, and only once the cluster is ready."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

@@ -1,7 +1,5 @@
 """Several listeners for clients: a response has only addresses of the listener that was asked."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import fields
 from typing import Any

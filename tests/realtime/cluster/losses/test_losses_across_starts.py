@@ -1,7 +1,5 @@
 """What a cluster with a folder knows of the records that it loses between two runs."""
 
-from __future__ import annotations
-
 import os
 import shutil
 

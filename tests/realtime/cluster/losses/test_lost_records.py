@@ -1,7 +1,5 @@
 """Lost records with real files, snapshots, logins and the HTTP API."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A cluster with `data` continues where the last one in its folder has ended."""
 
-from __future__ import annotations
-
 import errno
 import json
 import shutil

@@ -5,8 +5,6 @@ in the report of a failed test and from `minikafka summary`. Another runs it wit
 gate has neither Go nor Flink, so Python clients stand in for them.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re

@@ -1,7 +1,5 @@
 """A program behaves beside a cluster as it does without one."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.house.tree import ROOT

@@ -4,8 +4,6 @@ Each ingredient is active before the fixture `kafka` starts, and in a second run
 A further test uses the parts of a cluster that have files, threads and connections of their own.
 """
 
-from __future__ import annotations
-
 from textwrap import dedent, indent
 
 import pytest

@@ -1,7 +1,5 @@
 """The cluster keeps running while a debugger has stopped the test."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.debug_session import debugging

@@ -3,8 +3,6 @@
 Each test has a process of its own, in which no other cluster runs.
 """
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The brokers never run a log handler, filter or warning hook of the application, or wait for its locks."""
 
-from __future__ import annotations
-
 import logging
 import threading
 import time

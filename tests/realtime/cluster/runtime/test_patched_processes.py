@@ -3,8 +3,6 @@
 Each environment needs a process of its own. `tests/support/changed_process.py` has its tests.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A service's shutdown does not end the brokers, and a blocked loop never hangs in silence."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 

@@ -1,7 +1,5 @@
 """TLS starts whatever the computer's name is. The names are imitated, and never looked up."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 

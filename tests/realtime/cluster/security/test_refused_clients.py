@@ -1,7 +1,5 @@
 """What clients report if their credentials are wrong. The same clients report it of Apache Kafka 4.4."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """`rotate_certificate` gives one broker a new, an expired or a foreign certificate."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

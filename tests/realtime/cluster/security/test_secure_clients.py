@@ -1,7 +1,5 @@
 """Unmodified clients connect with each security protocol and each mechanism."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Small programs that act as services, and a judge that finds their processes by their command lines."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`cluster.service`, with programs that need no Kafka client."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

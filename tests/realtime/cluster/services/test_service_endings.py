@@ -1,7 +1,5 @@
 """The end of a service's block, with real consumers: what it waits for, and what a report shows."""
 
-from __future__ import annotations
-
 import json
 import sys
 

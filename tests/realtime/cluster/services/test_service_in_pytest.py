@@ -1,7 +1,5 @@
 """Services in a pytest run of its own: their end, and their output in the report."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

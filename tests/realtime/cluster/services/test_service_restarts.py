@@ -1,7 +1,5 @@
 """`restart()` of a service with real consumers: their sessions are skipped, and no other member's."""
 
-from __future__ import annotations
-
 import json
 import sys
 import time

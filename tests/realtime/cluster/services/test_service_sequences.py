@@ -1,7 +1,5 @@
 """Random sequences of a service's methods leave no process, whatever launches the program."""
 
-from __future__ import annotations
-
 import random
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """Services run under debugpy, which attaches itself to the Python programs that a test starts."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

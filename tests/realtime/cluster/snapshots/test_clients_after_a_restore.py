@@ -1,7 +1,5 @@
 """Real clients before and after a restore: those that go on, and new ones."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Random operations, a snapshot, more operations, a restore: everything is as at the snapshot."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from random import Random
 from typing import Any

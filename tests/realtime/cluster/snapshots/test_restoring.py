@@ -1,7 +1,5 @@
 """A cluster returns to a snapshot: topics, records, configs, and brokers that were down."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """A restore touches only the logs that have changed, and still undoes everything."""
 
-from __future__ import annotations
-
 import random
 from itertools import count
 

@@ -1,7 +1,5 @@
 """`clock.advance`: what is due happens at once, and the brokers stay alive."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

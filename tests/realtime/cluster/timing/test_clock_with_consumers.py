@@ -1,7 +1,5 @@
 """Advances of the clock, seen by consumers in processes of their own."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

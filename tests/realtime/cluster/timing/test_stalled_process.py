@@ -1,7 +1,5 @@
 """Brokers do not fail because their process could not run."""
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import time

@@ -1,7 +1,5 @@
 """The short default timeouts of a cluster tolerate links with a latency of 200 ms."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import AsyncCluster

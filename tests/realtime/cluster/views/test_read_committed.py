@@ -1,7 +1,5 @@
 """What a test sees of transactions: `records` and `fetch` give what readers are given."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 

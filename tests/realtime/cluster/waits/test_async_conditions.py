@@ -1,7 +1,5 @@
 """`wait_until` of the async clusters awaits an async condition."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -3,8 +3,6 @@
 The service and a bystander that stays connected have the same default client id.
 """
 
-from __future__ import annotations
-
 import re
 import signal
 import subprocess

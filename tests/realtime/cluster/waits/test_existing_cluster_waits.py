@@ -1,7 +1,5 @@
 """The waits for clients on a cluster that is only known through Kafka's requests."""
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
 

@@ -1,7 +1,5 @@
 """Ready-made waits with consumers of real clients: classic, consumer and share groups."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """`wait_for_leader`, and `wait_for_records` with `where`, on sockets."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """A wait reads only what is new, and a value that is unknown never counts as zero."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from contextlib import ExitStack

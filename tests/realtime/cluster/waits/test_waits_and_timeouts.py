@@ -1,7 +1,5 @@
 """Waits on a cluster whose brokers come and go, and what a wait that failed says."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 

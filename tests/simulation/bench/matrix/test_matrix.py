@@ -1,7 +1,5 @@
 """Cells of the matrix: what settings of a producer and its topic lose under which fault."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

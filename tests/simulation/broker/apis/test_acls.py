@@ -1,7 +1,5 @@
 """ACLs while controllers fail: an acknowledged ACL stays, and each broker obeys those that it has."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

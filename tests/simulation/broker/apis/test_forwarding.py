@@ -1,7 +1,5 @@
 """Requests that a broker forwards to a controller that it cannot reach."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """A consumer group of aiokafka in virtual time: coordinators die, members die, nothing is lost."""
 
-from __future__ import annotations
-
 import asyncio
 import functools
 from random import Random

@@ -1,7 +1,5 @@
 """A delayed EndTxn ends the next transaction, except with transaction version 2 (KIP-890)."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -3,8 +3,6 @@
 Like librdkafka after a timeout, the members here continue with heartbeats that have no fields.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A streams group in virtual time: members vanish and coordinators die, and no task runs twice."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """A transaction commits even if a broker crashes between PrepareCommit and CompleteCommit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 from typing import Literal

@@ -1,7 +1,5 @@
 """Transactions in virtual time: coordinators die, leaders die; each transaction is there whole, or not at all."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

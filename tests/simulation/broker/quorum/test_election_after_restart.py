@@ -1,7 +1,5 @@
 """A cluster whose brokers were all killed has a controller as soon as they are back."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """Compacted topics in virtual time: brokers compact, die, lose power, are elected and catch up."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

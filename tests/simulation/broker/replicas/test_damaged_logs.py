@@ -1,7 +1,5 @@
 """Running brokers repair damaged logs from each other, and report what they cannot repair."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from typing import Any

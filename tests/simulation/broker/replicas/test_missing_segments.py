@@ -1,7 +1,5 @@
 """A broker whose disk has lost a file of a log copies the records before it leads again."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

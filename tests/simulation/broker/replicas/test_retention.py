@@ -1,7 +1,5 @@
 """When brokers check retention by themselves, in virtual time."""
 
-from __future__ import annotations
-
 from minikafka import sim
 
 

@@ -1,7 +1,5 @@
 """Fault rules in virtual time: the same methods, and the seed decides what is left to chance."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

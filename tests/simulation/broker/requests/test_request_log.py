@@ -1,7 +1,5 @@
 """`cluster.requests` in virtual time: an idle consumer, and writes without a response."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Share groups in virtual time, while leaders, coordinators and members crash."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """The methods of a cluster that need the controller work while most voters are connected."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """The summary and the waits name what has silently changed under a client."""
 
-from __future__ import annotations
-
 import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.errors import KafkaError

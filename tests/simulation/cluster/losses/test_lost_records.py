@@ -1,7 +1,5 @@
 """What counts as a lost record, and what the cluster says about it."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext, suppress
 
 import pytest

@@ -1,7 +1,5 @@
 """Which groups had committed a lost record, and which lost records a replay leaves out."""
 
-from __future__ import annotations
-
 import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 

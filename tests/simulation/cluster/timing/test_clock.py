@@ -1,7 +1,5 @@
 """Advances of the clock in virtual time, over a simulated network and unmodified aiokafka."""
 
-from __future__ import annotations
-
 import pytest
 from aiokafka import AIOKafkaConsumer
 

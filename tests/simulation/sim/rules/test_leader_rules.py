@@ -1,7 +1,5 @@
 """The checks of a run see a second leader in one leader epoch."""
 
-from __future__ import annotations
-
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation

@@ -1,7 +1,5 @@
 """What happens to the shop in a run: orders come in while the worker dies and comes back."""
 
-from __future__ import annotations
-
 from random import Random
 
 from aiokafka import AIOKafkaProducer

@@ -4,8 +4,6 @@ Ordinary aiokafka; knows nothing of any simulation. It keeps its position in a t
 and not in a consumer group, so it can be restarted anywhere.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition

@@ -1,7 +1,5 @@
 """The experiments in examples/ load without a mistake."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

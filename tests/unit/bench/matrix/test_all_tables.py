@@ -1,7 +1,5 @@
 """The tables of the matrix, and the cells that a command line chooses."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.bench.matrix.all_tables import TABLES, all_cells, find_cell_by_row_and_column, select_matrix_cells

@@ -1,7 +1,5 @@
 """The page of the manual that the matrix writes."""
 
-from __future__ import annotations
-
 from minikafka.bench.matrix.all_tables import all_cells
 from minikafka.bench.matrix.page import render_page, results_to_header_and_rows
 from minikafka.bench.matrix.results import CellResult, results_from_json, results_to_json

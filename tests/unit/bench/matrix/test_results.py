@@ -1,7 +1,5 @@
 """The results of cells, their verdicts and their texts."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The outcome of a run: lost, duplicated and reordered records."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.bench.matrix.table import CellOutcome

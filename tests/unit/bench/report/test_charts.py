@@ -1,7 +1,5 @@
 """The charts are valid SVG, and their shapes agree with the numbers on their axes."""
 
-from __future__ import annotations
-
 import re
 from xml.etree.ElementTree import Element, fromstring
 

@@ -1,7 +1,5 @@
 """Automatic topic creation."""
 
-from __future__ import annotations
-
 from typing import cast
 
 import pytest

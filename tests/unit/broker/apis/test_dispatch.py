@@ -1,7 +1,5 @@
 """Which requests the dispatcher passes to a handler, and which it rejects."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import cast
 

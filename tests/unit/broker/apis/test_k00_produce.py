@@ -1,7 +1,5 @@
 """Produce: appends, the order of validation, and the fields of error responses."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import pytest

@@ -1,7 +1,5 @@
 """Fetch: partition errors, their order in the response, and the end of sessions."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import uuid

@@ -1,7 +1,5 @@
 """ListOffsets: special timestamps, lookups by time, and visibility limits."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Metadata: topic selection by version, missing topics and cached responses."""
 
-from __future__ import annotations
-
 import uuid
 from typing import Any
 

@@ -1,7 +1,5 @@
 """OffsetCommit: stored fields, and errors of partitions and groups."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """OffsetFetch: committed offsets, and -1 for partitions without one."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import UUID
 

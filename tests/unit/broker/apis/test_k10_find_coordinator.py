@@ -1,7 +1,5 @@
 """FindCoordinator: lookups, creation of the internal topics, and errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC

@@ -1,7 +1,5 @@
 """JoinGroup: differences between versions, and request validation."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

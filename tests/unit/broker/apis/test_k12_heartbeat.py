@@ -1,7 +1,5 @@
 """Heartbeat: a member's session, in every version."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

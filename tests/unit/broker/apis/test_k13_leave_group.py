@@ -1,7 +1,5 @@
 """LeaveGroup: one member, or many."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """SyncGroup: the assignment, in every version."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

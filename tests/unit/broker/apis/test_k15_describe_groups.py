@@ -1,7 +1,5 @@
 """DescribeGroups: state and members of classic groups."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

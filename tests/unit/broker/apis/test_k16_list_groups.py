@@ -1,7 +1,5 @@
 """ListGroups: the groups that are coordinated here."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

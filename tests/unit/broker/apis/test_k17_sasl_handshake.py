@@ -1,7 +1,5 @@
 """SaslHandshake on a listener without SASL."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """ApiVersions: version ranges, features and request validation."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.apis.k18_api_versions import unsupported_version_response

@@ -1,7 +1,5 @@
 """CreateTopics: from the request to the controller and back."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

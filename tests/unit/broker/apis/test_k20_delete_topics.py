@@ -1,7 +1,5 @@
 """DeleteTopics: by name, by id, and what is refused."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

@@ -1,7 +1,5 @@
 """DeleteRecords: valid offsets, and waiting for the followers."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

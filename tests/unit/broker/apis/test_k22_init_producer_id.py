@@ -1,7 +1,5 @@
 """InitProducerId: ids for idempotent producers, and request validation."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

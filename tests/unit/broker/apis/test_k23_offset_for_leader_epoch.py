@@ -1,7 +1,5 @@
 """OffsetForLeaderEpoch: where an epoch ends in the leader's log."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

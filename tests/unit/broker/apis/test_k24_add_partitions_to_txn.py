@@ -1,7 +1,5 @@
 """AddPartitionsToTxn, for producers and for leaders that verify."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """EndTxn: the decision, then the markers."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """WriteTxnMarkers, by leaders."""
 
-from __future__ import annotations
-
 from minikafka.core.base.errors import ErrorCode
 from tests.support.broker_stub import BrokerStub
 from tests.support.builders import producer_batch

@@ -1,7 +1,5 @@
 """TxnOffsetCommit and AddOffsetsToTxn: offsets that take effect with the commit marker."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The three requests for ACLs, with and without the permission to send them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

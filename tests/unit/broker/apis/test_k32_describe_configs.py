@@ -1,7 +1,5 @@
 """DescribeConfigs: values, where they come from, and whose configs may be asked for."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

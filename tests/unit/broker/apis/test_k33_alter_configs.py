@@ -1,7 +1,5 @@
 """AlterConfigs: the configs of a resource are replaced as a whole."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

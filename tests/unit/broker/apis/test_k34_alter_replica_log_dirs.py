@@ -1,7 +1,5 @@
 """AlterReplicaLogDirs: there is one directory, and everything is in it."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """DescribeLogDirs: the replicas of one broker and their sizes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """CreatePartitions: more partitions, each topic on its own."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

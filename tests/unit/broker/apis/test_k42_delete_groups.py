@@ -1,7 +1,5 @@
 """DeleteGroups: only empty groups are deleted."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """ElectLeaders: preferred and unclean elections."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """IncrementalAlterConfigs: what the asked broker refuses, and what the controller does."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

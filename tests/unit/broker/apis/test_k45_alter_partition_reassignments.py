@@ -1,7 +1,5 @@
 """AlterPartitionReassignments: partitions begin to move, each on its own."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

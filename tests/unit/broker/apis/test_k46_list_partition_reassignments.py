@@ -1,7 +1,5 @@
 """ListPartitionReassignments: ongoing reassignments."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """Vote: granting votes, and request validation."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """BeginQuorumEpoch: accepting a new leader."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """DescribeQuorum: who leads the metadata log, and how far voters and observers are."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """AlterPartition: a leader's proposal, and what the controller makes of it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """UpdateFeatures: levels go up and down, all or none."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

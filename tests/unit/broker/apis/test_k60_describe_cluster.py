@@ -1,7 +1,5 @@
 """DescribeCluster: brokers, authorized operations and endpoint types."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

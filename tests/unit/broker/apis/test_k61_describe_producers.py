@@ -1,7 +1,5 @@
 """DescribeProducers: the producer state of a replica."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """BrokerRegistration: one process takes a broker id."""
 
-from __future__ import annotations
-
 import uuid
 from typing import Any
 

@@ -1,7 +1,5 @@
 """BrokerHeartbeat: fencing, unfencing and controlled shutdown."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

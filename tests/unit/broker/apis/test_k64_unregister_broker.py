@@ -1,7 +1,5 @@
 """UnregisterBroker: an id becomes free."""
 
-from __future__ import annotations
-
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code

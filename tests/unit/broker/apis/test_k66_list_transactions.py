@@ -1,7 +1,5 @@
 """ListTransactions and DescribeTransactions."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

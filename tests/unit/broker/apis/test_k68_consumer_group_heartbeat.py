@@ -1,7 +1,5 @@
 """ConsumerGroupHeartbeat: a member of the consumer protocol, in every version."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """ConsumerGroupDescribe, in every version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """GetTelemetrySubscriptions and PushTelemetry, and when clients learn of them."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """DescribeTopicPartitions: pages over sorted topics."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """ShareGroupHeartbeat: membership of share groups, in every version."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """ShareFetch: records for one member at a time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

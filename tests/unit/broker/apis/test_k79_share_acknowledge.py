@@ -1,7 +1,5 @@
 """ShareAcknowledge: acknowledging records without fetching."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

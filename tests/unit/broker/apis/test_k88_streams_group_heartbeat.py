@@ -1,7 +1,5 @@
 """StreamsGroupHeartbeat: tasks and internal topics, in every version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

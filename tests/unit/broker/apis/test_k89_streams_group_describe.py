@@ -1,7 +1,5 @@
 """StreamsGroupDescribe, in every version."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets, in every version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

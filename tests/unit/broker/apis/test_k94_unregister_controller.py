@@ -1,7 +1,5 @@
 """UnregisterController: rejected requests."""
 
-from __future__ import annotations
-
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 from tests.support.broker_stub import BrokerStub, code

@@ -1,7 +1,5 @@
 """Leader hints that accompany NOT_LEADER_OR_FOLLOWER (KIP-951)."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint

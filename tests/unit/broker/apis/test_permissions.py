@@ -1,7 +1,5 @@
 """What reaches a handler from a client with only some permissions, and what the client gets."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable
 from types import SimpleNamespace
 from typing import Any, cast

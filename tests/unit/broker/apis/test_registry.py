@@ -1,7 +1,5 @@
 """Registration of handlers."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.apis.registry import REGISTERED, api_handler

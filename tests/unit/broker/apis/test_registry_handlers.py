@@ -1,7 +1,5 @@
 """All handlers together: none missing, and each answers in every version it is served in."""
 
-from __future__ import annotations
-
 import uuid
 from pathlib import Path
 from typing import Any

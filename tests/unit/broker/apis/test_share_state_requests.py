@@ -1,7 +1,5 @@
 """The five APIs of the share coordinator, in every version."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Fields shared by several responses: controller id, listeners and unknown topics."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.apis.topic_shapes import advertised_controller, build_topic_metadata, missing_topic_error_code

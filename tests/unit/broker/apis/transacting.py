@@ -1,7 +1,5 @@
 """A broker that coordinates transactions and leads topic `t`, for tests of their APIs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC

@@ -1,7 +1,5 @@
 """Which broker coordinates which group."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC

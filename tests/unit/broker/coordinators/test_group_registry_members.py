@@ -1,7 +1,5 @@
 """The group members with an open connection to a broker."""
 
-from __future__ import annotations
-
 from minikafka.broker.coordinators.group_registry import MEMBERS_MAX, ConnectedMembers
 
 

@@ -1,7 +1,5 @@
 """What groups see of metadata."""
 
-from __future__ import annotations
-
 from minikafka.broker.coordinators.group_registry import GroupTopics
 from minikafka.core.metadata.controller_commands import DeleteTopics, TopicRef
 from minikafka.core.metadata.image_parts import MetadataDelta

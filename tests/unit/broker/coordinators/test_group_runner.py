@@ -1,7 +1,5 @@
 """The group coordinator of one `__consumer_offsets` partition: loading, writing and resigning."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

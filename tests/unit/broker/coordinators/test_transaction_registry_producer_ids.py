@@ -1,7 +1,5 @@
 """Requesting blocks of producer ids from the controller."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """A leader verifies a transaction with the coordinator before it appends the first batch."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, cast
 

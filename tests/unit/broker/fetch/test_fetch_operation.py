@@ -1,7 +1,5 @@
 """Delayed fetches: when they complete, and what they return."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

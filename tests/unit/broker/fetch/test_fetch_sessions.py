@@ -1,7 +1,5 @@
 """Incremental fetch sessions (KIP-227): response contents, cost and eviction."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

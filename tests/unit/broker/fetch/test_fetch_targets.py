@@ -1,7 +1,5 @@
 """Reading one partition for a fetch: lookup, visibility and idle detection."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Iterator
 from typing import Any

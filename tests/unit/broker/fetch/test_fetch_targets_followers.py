@@ -1,7 +1,5 @@
 """Fetching from followers, and the preferred read replica (KIP-392)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sessionless fetches skip idle partitions, without changing the response."""
 
-from __future__ import annotations
-
 import random
 from contextlib import closing, suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Stand-ins that respond at the far end of a channel, both to objects and to bytes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

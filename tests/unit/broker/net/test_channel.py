@@ -3,8 +3,6 @@
 Every test runs over both, so that what holds for replication over the one holds for the other.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """A client connection: framing, response order, write batching and backpressure."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from itertools import pairwise

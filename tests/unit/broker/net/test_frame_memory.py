@@ -1,7 +1,5 @@
 """Memory for frames has their exact size, wherever it comes from."""
 
-from __future__ import annotations
-
 import mmap
 
 import pytest

@@ -1,7 +1,5 @@
 """Links by name: cut, delayed, healed; deliveries keep their order."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -1,7 +1,5 @@
 """Timers that fire earlier when the clock is advanced."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import weakref

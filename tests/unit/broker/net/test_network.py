@@ -1,7 +1,5 @@
 """The network of a cluster: channel types, addresses and link faults."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

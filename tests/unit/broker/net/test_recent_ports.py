@@ -1,7 +1,5 @@
 """A listener gets no port of a recent one, in this process or in another worker of pytest-xdist."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """The socket server: accepting connections, and closing all of them on stop."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import re

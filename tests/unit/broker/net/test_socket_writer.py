@@ -1,7 +1,5 @@
 """Large responses arrive whole and in order, and are not copied into asyncio's buffer."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The time of a cluster: it counts only while the event loop can run."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

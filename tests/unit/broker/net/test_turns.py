@@ -1,7 +1,5 @@
 """Steps of one turn: first come, first served, and never one inside another."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.net.turns import STEPS_MAX

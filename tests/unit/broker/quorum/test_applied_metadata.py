@@ -1,7 +1,5 @@
 """A broker publishes metadata only once the image contains its own registration."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from minikafka.broker.quorum.applied_metadata import MetadataPublisher

@@ -1,7 +1,5 @@
 """The metadata log's leader: the quorum commits, ISR and min.insync.replicas mean nothing."""
 
-from __future__ import annotations
-
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.log.partition_log import PartitionLog

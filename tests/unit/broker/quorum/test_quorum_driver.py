@@ -1,7 +1,5 @@
 """The metadata log on a broker: decided, committed, applied, published, in that order."""
 
-from __future__ import annotations
-
 import asyncio
 import uuid
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Decoding the responses of quorum requests."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.quorum.quorum_messages import VOTE_VERSION, build_quorum_response, parse_vote_response

@@ -1,7 +1,5 @@
 """ISR shrinking and expansion, and the AlterPartition requests behind them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

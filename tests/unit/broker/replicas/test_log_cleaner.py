@@ -1,7 +1,5 @@
 """What a broker does to its logs by itself: retention and compaction."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
 from types import SimpleNamespace
 from typing import Any, cast

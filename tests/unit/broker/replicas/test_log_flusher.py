@@ -1,7 +1,5 @@
 """When a broker flushes its logs by itself."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 

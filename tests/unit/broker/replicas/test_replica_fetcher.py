@@ -1,7 +1,5 @@
 """Following a leader: sessions, new and deleted topics, errors and what is tried again."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

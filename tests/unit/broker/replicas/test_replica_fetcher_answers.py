@@ -1,7 +1,5 @@
 """How the replica fetcher handles each kind of response from a scripted leader."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -5,8 +5,6 @@ that old leaders go on writing, and leaders change faster than followers notice 
 KIP-279). Fetch handler, sessions, fetchers and machines are the real ones.
 """
 
-from __future__ import annotations
-
 import hypothesis
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule

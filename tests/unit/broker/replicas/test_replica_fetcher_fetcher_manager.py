@@ -1,7 +1,5 @@
 """Which fetcher follows which partition: one for each leader."""
 
-from __future__ import annotations
-
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_fetcher import FetcherManager
 from minikafka.core.replication.follower import PartitionFollower

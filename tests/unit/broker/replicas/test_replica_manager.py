@@ -1,7 +1,5 @@
 """The replicas of one broker: roles as the metadata says, and who may use them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

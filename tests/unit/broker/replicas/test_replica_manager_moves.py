@@ -1,7 +1,5 @@
 """The replicas of a broker during partition reassignments."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

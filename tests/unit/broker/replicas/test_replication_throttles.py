@@ -1,7 +1,5 @@
 """Throttled replication: from the configs to what leaders send and followers ask for (KIP-73)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Deleting stray logs of partitions that were reassigned."""
 
-from __future__ import annotations
-
 import uuid
 
 from minikafka.broker.replicas.stray_logs import set_aside_stray_logs

@@ -1,7 +1,5 @@
 """Metrics in the format of OpenTelemetry."""
 
-from __future__ import annotations
-
 import struct
 import uuid
 

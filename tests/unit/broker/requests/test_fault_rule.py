@@ -1,7 +1,5 @@
 """A fault rule accepts what exists, and names the nearest for a typo."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

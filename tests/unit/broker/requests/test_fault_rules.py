@@ -1,7 +1,5 @@
 """Which requests a fault rule changes, and how many."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The log of requests keeps what matters while clients are idle, and does not hide what it has dropped."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """Injecting an error for one topic, partition or group, in all APIs and versions."""
 
-from __future__ import annotations
-
 from typing import Any
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """The dead-letter topics of share groups: what goes there, and when nothing can."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.metadata.image import GROUP_RESOURCE, TOPIC_RESOURCE

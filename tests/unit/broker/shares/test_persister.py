@@ -1,7 +1,5 @@
 """Retries of requests to the share coordinator."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 from uuid import UUID

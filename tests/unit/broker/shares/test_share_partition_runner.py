@@ -1,7 +1,5 @@
 """Reopening a share partition while its state is being written."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What the runs without faults show."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

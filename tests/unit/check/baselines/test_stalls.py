@@ -1,7 +1,5 @@
 """Further input tells a filter or a batch from a service that has stalled. The services here are plain functions."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Which episodes a program gets, and how they are distributed over runs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Input records from templates and files, and their ids in results."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Input records that a schema encodes, read by the library of each format."""
 
-from __future__ import annotations
-
 import io
 import json
 from pathlib import Path

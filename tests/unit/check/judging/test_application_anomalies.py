@@ -1,7 +1,5 @@
 """The cause of each anomaly, from the steps of a run."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause

@@ -1,7 +1,5 @@
 """A finished record with a result in one run without faults, and none in another, never lets the check pass."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """Findings from many runs are merged by cause and reported once."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

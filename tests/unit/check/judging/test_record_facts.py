@@ -1,7 +1,5 @@
 """A cause is given only with its evidence, also for programs with transactions, retry topics or several results."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The story of a record: short, and in the order of time."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.check.judging.application_anomalies import find_anomalies

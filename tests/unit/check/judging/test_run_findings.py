@@ -1,7 +1,5 @@
 """The findings of one run, by its baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The judge gives the known verdict for the recorded runs of real programs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The words of a verdict."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

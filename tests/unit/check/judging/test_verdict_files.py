@@ -1,7 +1,5 @@
 """A verdict as JUnit XML and as HTML."""
 
-from __future__ import annotations
-
 from html import unescape
 from pathlib import Path
 from xml.etree.ElementTree import Element, parse

@@ -1,7 +1,5 @@
 """What counts as a result, and its text."""
 
-from __future__ import annotations
-
 import json
 from types import SimpleNamespace
 from uuid import UUID

@@ -1,7 +1,5 @@
 """What the recorder makes of values, calls and offsets."""
 
-from __future__ import annotations
-
 from minikafka.check.observation.application_run import Position, RunStep
 from minikafka.check.observation.step_recorder import StepRecorder
 

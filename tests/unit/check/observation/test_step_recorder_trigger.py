@@ -1,7 +1,5 @@
 """When the fault of a run comes."""
 
-from __future__ import annotations
-
 from minikafka.check.observation.step_recorder import StepRecorder
 
 

@@ -1,7 +1,5 @@
 """What the steps show of requests and responses."""
 
-from __future__ import annotations
-
 from itertools import count
 from types import SimpleNamespace
 from typing import Any

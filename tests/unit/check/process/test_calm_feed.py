@@ -1,7 +1,5 @@
 """What the times of commits show about a timer."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.check.process.calm_feed import Probe, find_commit_interval

@@ -1,7 +1,5 @@
 """A command ends with every process that it has started."""
 
-from __future__ import annotations
-
 import asyncio
 import shutil
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The relay passes bytes on, and disturbs only the writes of the program."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import AsyncIterator, Callable

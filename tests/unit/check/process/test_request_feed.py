@@ -1,7 +1,5 @@
 """Only the requests that the program has accepted are judged."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The user's commands in a run."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

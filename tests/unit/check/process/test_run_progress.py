@@ -1,7 +1,5 @@
 """For how long a run waits for a silent program."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

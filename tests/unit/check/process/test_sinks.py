@@ -1,7 +1,5 @@
 """What becomes of a held write."""
 
-from __future__ import annotations
-
 import asyncio
 from itertools import repeat
 

@@ -1,7 +1,5 @@
 """The lock of SQLite holds the writes of a program."""
 
-from __future__ import annotations
-
 import sqlite3
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing

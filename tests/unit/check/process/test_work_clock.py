@@ -1,7 +1,5 @@
 """The waits of a run do not count the time in which the machine could not run it."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -1,7 +1,5 @@
 """`sim.check_application`: the check of an application as an assertion."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import sim

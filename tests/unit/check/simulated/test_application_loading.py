@@ -1,7 +1,5 @@
 """Which applications are refused before the first run."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.check.simulated.application_loading import load_application

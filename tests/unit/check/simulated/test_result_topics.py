@@ -1,7 +1,5 @@
 """The settings of result topics, and topics that fit the simulated cluster."""
 
-from __future__ import annotations
-
 from aiokafka.admin import NewTopic
 
 from minikafka.check.simulated.result_topics import (

@@ -1,7 +1,5 @@
 """The story of an acknowledged result that no consumer can read names the brokers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

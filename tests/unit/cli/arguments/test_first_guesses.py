@@ -1,7 +1,5 @@
 """An error names our spelling of what users of other tools type."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

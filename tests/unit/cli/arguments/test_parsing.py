@@ -1,7 +1,5 @@
 """Parsers of option values."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cli.arguments.parsing import (

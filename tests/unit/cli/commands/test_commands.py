@@ -1,7 +1,5 @@
 """What holds for the declarations of all commands."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from importlib import import_module

@@ -1,7 +1,5 @@
 """What `minikafka top` draws, from two snapshots."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Lines become records, records become batches, and records become lines."""
 
-from __future__ import annotations
-
 import io
 import json
 import sys

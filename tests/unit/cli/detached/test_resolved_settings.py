@@ -1,7 +1,5 @@
 """A repeated `up -d` names only the settings that differ and that need a new start."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cli.detached.resolved_settings import changed_settings

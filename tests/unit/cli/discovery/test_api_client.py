@@ -1,7 +1,5 @@
 """The client of the HTTP API, connected to other kinds of servers."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Iterator

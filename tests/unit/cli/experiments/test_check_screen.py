@@ -1,7 +1,5 @@
 """What a verdict gives up to fit on one screen, and what it keeps."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause

@@ -1,7 +1,5 @@
 """`minikafka matrix`: its choices, and what it prints of results."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from pathlib import Path

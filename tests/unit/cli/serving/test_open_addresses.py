@@ -1,7 +1,5 @@
 """`up` names each address that other machines can reach, and its protection."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cli.detached.start_preview import warn_about_addresses_to_open

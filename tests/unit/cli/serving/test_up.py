@@ -1,7 +1,5 @@
 """`minikafka up` loads the schemas of the first requests after its start."""
 
-from __future__ import annotations
-
 import asyncio
 import warnings
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """A project file can list a port for each broker."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

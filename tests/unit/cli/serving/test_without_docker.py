@@ -1,7 +1,5 @@
 """The listeners that the variables of a compose file get outside of a container."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

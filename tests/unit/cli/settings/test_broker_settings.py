@@ -1,7 +1,5 @@
 """Files that cannot be read, and the line about settings without effect."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

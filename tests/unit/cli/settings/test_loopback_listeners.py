@@ -1,7 +1,5 @@
 """Which listeners of a file or of variables stay open to other machines."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`minikafka.toml` means the same as the options that it is named after."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A typed config that would be ignored to the user's harm is refused; the same line in a file is only listed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The command line and the project file give the options of `minikafka up` and `broker` the same values."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A shell that has installed the completion offers commands, options and files."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The line with which a command fails."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cli.terminal.failures import CommandFailed, run_and_report_failures

@@ -1,7 +1,5 @@
 """Text of other users on this terminal."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cli.terminal.output import print_to_stderr, show_lines, show_text

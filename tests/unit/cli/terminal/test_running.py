@@ -1,7 +1,5 @@
 """A signal ends a command cleanly; with `hurry` a second one ends it at once."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

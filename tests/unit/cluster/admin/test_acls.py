@@ -1,7 +1,5 @@
 """`allow` and `deny` decide what a real client may do."""
 
-from __future__ import annotations
-
 import pytest
 from confluent_kafka import KafkaError, Producer
 

@@ -1,7 +1,5 @@
 """`set_config` changes dynamic configs, and returns when the brokers apply them."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import AsyncCluster, ConfigError, ConfigWarning, KafkaError

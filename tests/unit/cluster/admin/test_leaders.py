@@ -1,7 +1,5 @@
 """A test chooses the leader of a partition, and the coordinator of a group or transaction."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

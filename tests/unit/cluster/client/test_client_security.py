@@ -1,7 +1,5 @@
 """The settings of a Java client, as people write them, and what is wrong with others."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Addresses as they are typed."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers

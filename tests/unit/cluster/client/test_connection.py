@@ -1,7 +1,5 @@
 """A connection to something that is not a broker, or gone, says so in one line."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Values become bytes, and keys go where Kafka's own producers send them."""
 
-from __future__ import annotations
-
 import re
 from collections import namedtuple
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Subclasses and models are stored like the plain values that they stand for."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import threading

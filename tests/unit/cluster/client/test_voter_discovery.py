@@ -1,7 +1,5 @@
 """A new broker finds the voters of a running cluster."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The files that a broker leaves when it is killed during a compaction."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from minikafka.cluster.importing import segment_files as module

@@ -1,7 +1,5 @@
 """The topics in the metadata logs of Apache Kafka and of minikafka."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

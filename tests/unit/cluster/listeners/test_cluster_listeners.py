@@ -1,7 +1,5 @@
 """The listeners of all brokers, from the configs of one and from arguments."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import Cluster

@@ -1,7 +1,5 @@
 """The keys of an OAuth provider: from a file or a URL, at the start and later."""
 
-from __future__ import annotations
-
 import ssl
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The port of a broker that is down stays its own."""
 
-from __future__ import annotations
-
 import socket
 import sys
 

@@ -1,7 +1,5 @@
 """Listeners with TLS and SASL: who the client is, changes at run time, and old clients."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import ssl

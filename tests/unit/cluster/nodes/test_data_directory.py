@@ -1,7 +1,5 @@
 """A data directory belongs to one broker of one cluster, and is used by one process."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What a storage of files adds to what every storage does (tests/unit/core/log/test_storage.py)."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Where brokers run: the default place, and brokers that each have a network of their own."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import time

@@ -1,7 +1,5 @@
 """One broker with its listeners: it starts, answers, and leaves nothing."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """The connections of an `ExistingCluster`."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka import Cluster

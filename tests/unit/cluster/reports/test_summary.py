@@ -1,7 +1,5 @@
 """The text that failed waits and failed tests show."""
 
-from __future__ import annotations
-
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.reports.summary import LINES_MAX, format_cluster_summary
 from minikafka.cluster.views.partition_state import PartitionState

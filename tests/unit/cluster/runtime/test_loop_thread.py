@@ -1,7 +1,5 @@
 """A loop on a thread of its own: what is opened is closed, and no thread is left."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The listener for brokers is as closed as those for clients, and brokers still replicate over it."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """A setting of security is enforced, or the start is refused; the settings for clients log in."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

@@ -1,7 +1,5 @@
 """A placeholder gets its value or is an error; its text never becomes the value."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

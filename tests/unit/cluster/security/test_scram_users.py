@@ -1,7 +1,5 @@
 """A start deletes the credentials of earlier starts that it does not name, and no others."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """The settings that a cluster has for its clients."""
 
-from __future__ import annotations
-
 import json
 import ssl
 from pathlib import Path

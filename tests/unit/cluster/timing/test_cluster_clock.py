@@ -1,7 +1,5 @@
 """The arguments of `clock.advance`."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cluster.timing.cluster_clock import duration_ms

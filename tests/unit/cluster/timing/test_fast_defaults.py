@@ -1,7 +1,5 @@
 """The shorter defaults of a test's cluster."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults, short_failover_timeouts

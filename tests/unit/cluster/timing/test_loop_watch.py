@@ -1,7 +1,5 @@
 """A call that blocks the event loop of the brokers is named, and a frozen loop stops no timer."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

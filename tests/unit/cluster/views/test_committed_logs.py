@@ -1,7 +1,5 @@
 """The limits of a view: what a fault or an open transaction holds back, and what stays shown."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import asynccontextmanager
 

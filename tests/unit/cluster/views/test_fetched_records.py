@@ -1,7 +1,5 @@
 """What a consumer is shown of the batches it was sent."""
 
-from __future__ import annotations
-
 from minikafka.cluster.views.fetched_records import consumer_records, parse_complete_batches, without_aborted
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch

@@ -1,7 +1,5 @@
 """A commit point covers exactly those records of another log that were committed."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

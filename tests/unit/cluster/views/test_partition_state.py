@@ -1,7 +1,5 @@
 """A partition in one line."""
 
-from __future__ import annotations
-
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 
 

@@ -1,7 +1,5 @@
 """Addresses as clients write them."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.addresses import ClientListener, format_host_port, format_listener_configs, host_for_clients

@@ -1,7 +1,5 @@
 """A wrong argument of any public method is an error that names the argument."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator, Sequence

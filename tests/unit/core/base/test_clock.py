@@ -1,7 +1,5 @@
 """The clock of an event loop."""
 
-from __future__ import annotations
-
 from minikafka.core.base.clock import LoopClock
 
 

@@ -1,7 +1,5 @@
 """Deferred: a single result with a single callback, which runs synchronously."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.deferred import Deferred, map_deferred

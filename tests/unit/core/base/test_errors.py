@@ -1,7 +1,5 @@
 """Refusals with a Kafka error code."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import RETRIABLE, BrokerBug, ErrorCode, KafkaError

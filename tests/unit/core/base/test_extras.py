@@ -1,7 +1,5 @@
 """The advice about a missing extra fits the way in which minikafka was installed."""
 
-from __future__ import annotations
-
 import re
 import sys
 import tomllib

@@ -1,7 +1,5 @@
 """Names for the numbers of the protocol."""
 
-from __future__ import annotations
-
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, METADATA_PARTITION, ZERO_ID, TopicPartition
 
 

@@ -1,7 +1,5 @@
 """Placeholders are filled, and other braces stay."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.placeholders import (

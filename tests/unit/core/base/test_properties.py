@@ -1,7 +1,5 @@
 """The format of java.util.Properties."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.properties import parse_properties

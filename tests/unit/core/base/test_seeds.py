@@ -1,7 +1,5 @@
 """Named random generators that derive from one seed."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import uuid

@@ -1,7 +1,5 @@
 """Work in steps has the same result if nothing runs between them."""
 
-from __future__ import annotations
-
 from minikafka.core.base.steps import Steps, run_to_completion
 
 

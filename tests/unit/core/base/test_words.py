@@ -1,7 +1,5 @@
 """Numbers and lists in sentences."""
 
-from __future__ import annotations
-
 from minikafka.core.base.words import format_count, format_list
 
 

@@ -1,7 +1,5 @@
 """The configs of the authorizer, which a broker checks before it starts."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.authorizer import AuthorizerConfig, authorizer_config

@@ -1,7 +1,5 @@
 """The table of broker configs."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.brokers import BROKER_KEYS

@@ -1,7 +1,5 @@
 """The configs of client metrics subscriptions."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.client_metrics import (

@@ -1,7 +1,5 @@
 """The topic configs of older releases."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import KafkaError

@@ -1,7 +1,5 @@
 """Configs of a broker that contradict each other."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.brokers import BROKER_KEYS

@@ -1,7 +1,5 @@
 """Changes of a running broker that its current configs forbid."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.dynamic import check_reconfiguration

@@ -1,7 +1,5 @@
 """Configs of one group."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.groups import GROUP_KEYS, GROUP_SYNONYMS, check_group_config, resolve_group_config

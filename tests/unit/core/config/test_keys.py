@@ -1,7 +1,5 @@
 """How the text of one config is read, and in which words a bad one is refused."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.keys import (

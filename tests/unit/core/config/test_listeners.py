@@ -3,8 +3,6 @@
 Values and messages are those of Apache Kafka 4.1.1.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.addresses import ClientListener

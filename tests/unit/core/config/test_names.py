@@ -1,7 +1,5 @@
 """Unknown config names, and the known ones that were probably meant."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.names import (

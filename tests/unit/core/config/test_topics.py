@@ -1,7 +1,5 @@
 """The table of topic configs and of the broker configs behind them."""
 
-from __future__ import annotations
-
 from minikafka.core.config.brokers import BROKER_KEYS
 from minikafka.core.config.topics import TOPIC_KEYS, TOPIC_SYNONYMS
 

@@ -1,7 +1,5 @@
 """Broker and topic configs: defaults, overrides, refusals."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.own import OWN_KEYS

@@ -1,7 +1,5 @@
 """A test coordinator with topics, and simulated members of the consumer protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """A test group coordinator with an in-memory log, and helpers that send requests to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

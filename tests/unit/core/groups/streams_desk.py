@@ -1,7 +1,5 @@
 """A coordinator with topics, and threads of Kafka Streams applications that send heartbeats."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Topic and group metadata hashes, compared with Kafka's."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """The server-side range and uniform assignors."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from uuid import UUID
 

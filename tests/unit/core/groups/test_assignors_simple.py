@@ -1,7 +1,5 @@
 """The simple assignor of share groups."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Validation, visibility, deletion and expiry of committed offsets."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

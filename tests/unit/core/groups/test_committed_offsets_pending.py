@@ -1,7 +1,5 @@
 """Offsets that are committed in transactions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

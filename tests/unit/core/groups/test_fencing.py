@@ -1,7 +1,5 @@
 """Removal of consumer group members that leave or time out."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -1,7 +1,5 @@
 """The coordinator of one partition: loading, unloading, groups as a whole."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """Online upgrade and downgrade between classic groups and consumer groups."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

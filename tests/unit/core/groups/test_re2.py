@@ -1,7 +1,5 @@
 """Regex matching takes linear time."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.regex.machine import Program

@@ -1,7 +1,5 @@
 """Expressions of RE2: what is read, what is refused, and what matches, as re2j has it."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.checkpoint."""
 
-from __future__ import annotations
-
 from minikafka.core.log.checkpoint import read_checkpoint, write_checkpoint
 from minikafka.core.log.storage import MemoryStorage
 

@@ -1,7 +1,5 @@
 """The record of a clean shutdown."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.clean_shutdown import (

@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.compaction, through the log that it compacts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

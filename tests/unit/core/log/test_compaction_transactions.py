@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.compaction where a topic is written to in transactions."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.compaction import Compaction, compaction_backlog

@@ -1,7 +1,5 @@
 """A directory belongs to one topic id."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """FailStopStorage rejects every operation after the first I/O error."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Callable
 from typing import Any

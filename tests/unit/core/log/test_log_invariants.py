@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.log_invariants: each check must be able to fail."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.partition_log."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError

@@ -1,7 +1,5 @@
 """An observer is notified after each change of a log."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from minikafka.core.log.partition_log import PartitionLog

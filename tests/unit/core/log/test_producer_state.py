@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.producer_state."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

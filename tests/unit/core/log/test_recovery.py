@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.recovery, through logs opened again over their storage."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.storage import MemoryStorage

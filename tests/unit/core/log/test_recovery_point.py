@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.recovery_point: a start reads little, and finds the same log."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

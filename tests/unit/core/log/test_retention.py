@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.retention, through the log that applies it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.log.partition_log import PartitionLog

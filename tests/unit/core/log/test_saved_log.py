@@ -1,7 +1,5 @@
 """A log continues from saved state; the stateful test of PartitionLog has random changes."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

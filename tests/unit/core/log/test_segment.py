@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.segment."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.segment import Segment, segment_base_offset, segment_name

@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.segments."""
 
-from __future__ import annotations
-
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import MemoryStorage
 from tests.support.builders import follower_batch

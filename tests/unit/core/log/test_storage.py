@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.storage: what every storage must do, and what memory adds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A broker finds damage on its disk before it registers."""
 
-from __future__ import annotations
-
 import logging
 
 import pytest

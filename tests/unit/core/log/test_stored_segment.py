@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.stored_segment: a log with little memory answers like one with all."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of minikafka.core.log.txn_index, alone and in a log."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.files.aborted_transactions import AbortedTransaction

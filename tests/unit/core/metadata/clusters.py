@@ -1,7 +1,5 @@
 """A controller and what it wrote, for tests: commands go in, records are replayed at once."""
 
-from __future__ import annotations
-
 import uuid
 from collections.abc import Mapping
 

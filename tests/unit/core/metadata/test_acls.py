@@ -1,7 +1,5 @@
 """ACLs in the metadata: creation, deletion, descriptions, and Kafka's messages."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import BrokerBug, ErrorCode

@@ -1,7 +1,5 @@
 """AlterPartition: the controller validates the ISR changes that leaders propose."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

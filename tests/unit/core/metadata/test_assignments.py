@@ -1,7 +1,5 @@
 """The replicas of a partition during a reassignment, and when it is complete."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -1,7 +1,5 @@
 """Changes of broker configs, as the broker checks them that receives the request."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

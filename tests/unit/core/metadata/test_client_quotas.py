@@ -1,7 +1,5 @@
 """Quotas of clients: which are valid, what a change writes, and which a filter finds."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

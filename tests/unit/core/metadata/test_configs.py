@@ -1,7 +1,5 @@
 """Changing dynamic configs."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

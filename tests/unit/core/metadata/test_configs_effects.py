@@ -1,7 +1,5 @@
 """Config changes that immediately affect partition leaders or the ELR."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """The controller: broker lifecycle, producer ids and periodic elections."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """What holds after every record a controller writes, whatever happens to it."""
 
-from __future__ import annotations
-
 import contextlib
 from random import Random
 

@@ -1,7 +1,5 @@
 """Broker sessions."""
 
-from __future__ import annotations
-
 import uuid
 
 from minikafka.core.metadata.controller import BrokerSessions, is_clean_shutdown

@@ -1,7 +1,5 @@
 """Delegation tokens: how long they are valid, and for whom."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

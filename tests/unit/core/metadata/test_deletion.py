@@ -1,7 +1,5 @@
 """Deleting topics."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

@@ -1,7 +1,5 @@
 """Configs as DescribeConfigs shows them."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults

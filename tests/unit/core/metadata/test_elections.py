@@ -1,7 +1,5 @@
 """ElectLeaders requests and periodic leader elections."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.decisions import Cause, Decision

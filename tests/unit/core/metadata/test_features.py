@@ -1,7 +1,5 @@
 """The levels of features, and what comes with a change."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import KafkaError

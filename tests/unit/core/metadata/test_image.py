@@ -1,7 +1,5 @@
 """The metadata image: what records add up to."""
 
-from __future__ import annotations
-
 import copy
 from random import Random
 

@@ -1,7 +1,5 @@
 """Metadata records that contradict the current image."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

@@ -1,7 +1,5 @@
 """Leader elections from the ISR, and from outside it if that is allowed."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

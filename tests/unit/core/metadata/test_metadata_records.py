@@ -1,7 +1,5 @@
 """Metadata records and their bytes."""
 
-from __future__ import annotations
-
 import uuid
 
 import msgpack

@@ -1,7 +1,5 @@
 """Topic names."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

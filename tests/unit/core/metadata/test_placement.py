@@ -1,7 +1,5 @@
 """Where replicas go."""
 
-from __future__ import annotations
-
 import uuid
 from random import Random
 

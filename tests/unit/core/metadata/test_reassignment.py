@@ -1,7 +1,5 @@
 """Starting, completing, cancelling and listing partition reassignments."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """SCRAM credentials: what is stored of a password, and which changes are rejected."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

@@ -1,7 +1,5 @@
 """An image as records, and the difference between two images."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from minikafka.core.base.ids import TopicPartition

@@ -1,7 +1,5 @@
 """Creating topics and adding partitions."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

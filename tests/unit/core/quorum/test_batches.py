@@ -1,7 +1,5 @@
 """Tests of minikafka.core.quorum.batches."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.partition_log import PartitionLog

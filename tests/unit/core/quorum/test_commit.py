@@ -1,7 +1,5 @@
 """Tests of minikafka.core.quorum.commit."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.quorum.commit import CommitTracker, majority_count, majority_end_offset

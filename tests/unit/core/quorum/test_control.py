@@ -1,7 +1,5 @@
 """The quorum's own records, byte by byte."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

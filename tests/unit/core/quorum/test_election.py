@@ -1,7 +1,5 @@
 """KRaft elections among several voters, and their safety under faults."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """Writing, fetching and recovering snapshots of the metadata log."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

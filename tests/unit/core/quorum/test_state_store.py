@@ -1,7 +1,5 @@
 """Tests of minikafka.core.quorum.state_store."""
 
-from __future__ import annotations
-
 import json
 
 from minikafka.core.log.storage import MemoryStorage

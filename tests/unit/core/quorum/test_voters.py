@@ -1,7 +1,5 @@
 """The set of voters, and when it may change."""
 
-from __future__ import annotations
-
 import uuid
 
 import pytest

@@ -1,7 +1,5 @@
 """Which limit a client has, and which clients share one."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.metadata.image_parts import QuotaEntity

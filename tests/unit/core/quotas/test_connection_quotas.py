@@ -1,7 +1,5 @@
 """Limits on the number and creation rate of connections."""
 
-from __future__ import annotations
-
 from minikafka.core.quotas.connection_quotas import ConnectionLimits, ConnectionQuotas, ConnectionVerdict
 from minikafka.core.quotas.quota_rate import QuotaWindow
 

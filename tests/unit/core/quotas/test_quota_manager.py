@@ -1,7 +1,5 @@
 """The quotas of one broker, from its metadata and configs."""
 
-from __future__ import annotations
-
 from minikafka.core.config.values import BrokerConfig
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.quotas.client_quota import RateQuota

@@ -1,7 +1,5 @@
 """Tests of minikafka.core.records.batch."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

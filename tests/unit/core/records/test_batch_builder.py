@@ -1,7 +1,5 @@
 """Tests of minikafka.core.records.batch_builder: other implementations read what it builds, and back."""
 
-from __future__ import annotations
-
 import warnings
 from typing import Any
 

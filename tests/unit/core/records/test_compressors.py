@@ -1,7 +1,5 @@
 """Tests of minikafka.core.records.compressors."""
 
-from __future__ import annotations
-
 import gzip
 import struct
 

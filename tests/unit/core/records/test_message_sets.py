@@ -1,7 +1,5 @@
 """Message sets of old clients become batches, and batches become message sets."""
 
-from __future__ import annotations
-
 import struct
 from zlib import crc32
 

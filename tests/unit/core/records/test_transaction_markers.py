@@ -1,7 +1,5 @@
 """Tests of minikafka.core.records.transaction_markers."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

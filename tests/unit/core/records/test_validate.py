@@ -1,7 +1,5 @@
 """Tests of minikafka.core.records.validate; the codes are those that Apache Kafka 4.1.1 answers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

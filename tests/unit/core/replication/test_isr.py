@@ -1,7 +1,5 @@
 """Rules of the in-sync replicas."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.replication.isr import effective_min_isr, is_caught_up

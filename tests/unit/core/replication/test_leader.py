@@ -1,7 +1,5 @@
 """The partition leader: high watermark, acks and proposed ISR changes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The partition leader during a reassignment."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -1,7 +1,5 @@
 """What a leader learns of one follower from its fetches."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.ids import NO_OFFSET

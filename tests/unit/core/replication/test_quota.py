@@ -1,7 +1,5 @@
 """The rate of throttled replication, held against a bound."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.replication.quota import ALL, ReplicationQuota, throttled_partitions

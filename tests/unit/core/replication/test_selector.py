@@ -1,7 +1,5 @@
 """Which replica a consumer is sent to."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.values import ConfigError

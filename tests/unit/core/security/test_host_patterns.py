@@ -1,7 +1,5 @@
 """Addresses of clients and the hosts in ACLs."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.security.host_patterns import check_cidr_range, format_address_like_java, host_matches

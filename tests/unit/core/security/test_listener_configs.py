@@ -1,7 +1,5 @@
 """Which of several settings applies to a listener."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.security.listener_configs import ListenerConfigs

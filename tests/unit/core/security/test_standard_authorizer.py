@@ -1,7 +1,5 @@
 """The authorizer, compared with a simple reference model of the ACL rules."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

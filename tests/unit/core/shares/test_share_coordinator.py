@@ -1,7 +1,5 @@
 """The share coordinator: storing share-partition state and fencing old writers."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

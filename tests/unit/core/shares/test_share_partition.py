@@ -1,7 +1,5 @@
 """Acquisition, acknowledgement and lock expiry in a share-partition."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

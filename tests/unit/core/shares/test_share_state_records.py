@@ -1,7 +1,5 @@
 """The records of the share coordinator, byte by byte."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """Merging the state batches of a share-partition."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from hypothesis import given

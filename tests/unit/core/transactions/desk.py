@@ -1,7 +1,5 @@
 """A transaction coordinator whose decisions are in the log at once, for tests."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.decisions import Decision, Moment

@@ -1,7 +1,5 @@
 """EndTxn in every state, with transaction versions 0 and 2 (KIP-890)."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

@@ -1,7 +1,5 @@
 """InitProducerId gives a transactional id to a producer and fences the previous one."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

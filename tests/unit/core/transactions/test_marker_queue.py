@@ -1,7 +1,5 @@
 """Routing WriteTxnMarkers requests and handling their errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """The states of a transaction."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import BrokerBug

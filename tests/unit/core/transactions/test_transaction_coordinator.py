@@ -1,7 +1,5 @@
 """The transaction coordinator: state transitions, failover and expiry."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

@@ -1,7 +1,5 @@
 """The records of the transaction coordinator, byte by byte."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

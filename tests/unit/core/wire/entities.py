@@ -1,7 +1,5 @@
 """Random messages of any API and version, with kio as the reference codec."""
 
-from __future__ import annotations
-
 import io
 import random
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Produce and Fetch entities of the schema library as the values of the hand-written codecs."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Messages between brokers: they have the values of their entities."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Headers, dispatch to the codecs, and what malformed bytes do."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import resource

@@ -1,7 +1,5 @@
 """Endpoints of leaders in Produce and Fetch answers."""
 
-from __future__ import annotations
-
 from minikafka.core.wire.endpoints import NodeEndpoint, encode_endpoints, read_endpoints, read_tagged_fields
 from tests.unit.core.wire.entities import frame_of
 

@@ -1,7 +1,5 @@
 """The hand-written Fetch response codec matches kio at every version."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

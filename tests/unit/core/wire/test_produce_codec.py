@@ -1,7 +1,5 @@
 """The hand-written Produce codec matches kio at every version."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.ids import ZERO_ID

@@ -1,7 +1,5 @@
 """The releases that a cluster can emulate: their names, and the versions of clients."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.values import NEWEST_RELEASE

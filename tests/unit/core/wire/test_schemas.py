@@ -1,7 +1,5 @@
 """What is read out of the schema library's classes."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

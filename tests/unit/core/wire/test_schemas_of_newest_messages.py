@@ -1,7 +1,5 @@
 """The newest messages of Kafka 4.4 have Kafka's bytes."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.wire.schemas import request_class, response_class

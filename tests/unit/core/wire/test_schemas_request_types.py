@@ -1,24 +1,22 @@
 """The generated types of requests agree with the decoder's schemas."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 
 import pytest
 
 import minikafka.broker
-from tools.gen_request_types import STUB, render_stub
+from tools.gen_request_types import MODULE, render_module
 
 
 @pytest.mark.long
 def test_checked_in_request_type_stub_matches_the_generators_output() -> None:
-    assert STUB.read_text("utf-8") == render_stub(), "run python -m tools.gen_request_types"
+    assert MODULE.read_text("utf-8") == render_module(), "run python -m tools.gen_request_types"
 
 
 def test_request_fields_read_with_a_default_exist_in_only_some_api_versions() -> None:
     """mypy cannot check these names, and a misspelled one would always yield the default."""
-    version_dependent = set(re.findall(r"(\w+): .*# versions", STUB.read_text("utf-8")))
+    version_dependent = set(re.findall(r"(\w+): .*# versions", MODULE.read_text("utf-8")))
     names = {
         name
         for path in Path(minikafka.broker.__file__).parent.rglob("*.py")

@@ -1,7 +1,5 @@
 """Building messages of any version from a shape: a dict of field values."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """The readers refuse what the schema library would stumble over; `test_codec` shows that they agree with it."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.wire.primitives import FrameError

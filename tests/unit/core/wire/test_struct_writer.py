@@ -1,7 +1,5 @@
 """What the writers refuse; `test_codec` shows that they write the schema library's bytes."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.wire.schemas import response_class

@@ -1,7 +1,5 @@
 """The table of API versions, and docs/reference/apis.md, which is generated from it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

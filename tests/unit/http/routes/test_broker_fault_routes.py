@@ -1,7 +1,5 @@
 """The route of a method passes on every field that it accepts."""
 
-from __future__ import annotations
-
 import inspect
 from types import SimpleNamespace
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """Values are validated in bounded time, with the registry's dialect of JSON Schema."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

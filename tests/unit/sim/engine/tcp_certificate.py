@@ -1,7 +1,5 @@
 """A self-signed certificate for localhost, valid for a hundred years."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 

@@ -5,8 +5,6 @@ that fails only in the simulation is a bug of `minikafka/sim/`. A test takes `ru
 either world, and hands it a coroutine function; nothing in there looks at a clock.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import functools

@@ -1,7 +1,5 @@
 """A disk that is slow, full, failing and forgetful."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from collections.abc import Callable

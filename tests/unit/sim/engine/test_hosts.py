@@ -1,7 +1,5 @@
 """Machines that die, stall and come back."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable

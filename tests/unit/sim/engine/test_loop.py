@@ -1,7 +1,5 @@
 """Virtual time, the order of callbacks, and the errors that stop a run."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any, cast

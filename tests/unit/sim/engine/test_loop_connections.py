@@ -1,7 +1,5 @@
 """Opening, refusing and cancelling connections."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """A run is isolated from real clocks, randomness, threads, sockets and processes."""
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import importlib

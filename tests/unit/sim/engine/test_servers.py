@@ -1,7 +1,5 @@
 """Servers take a port, serve, and stop."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

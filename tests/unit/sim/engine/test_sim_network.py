@@ -1,7 +1,5 @@
 """Links, partitions and connections between hosts."""
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket

@@ -1,7 +1,5 @@
 """The trace of a run, its hash, and the first difference between two traces."""
 
-from __future__ import annotations
-
 from minikafka.sim.engine.trace import Trace, TraceEvent, first_difference
 
 

@@ -1,7 +1,5 @@
 """Closing, aborting and half-closing connections."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.sim.engine.tcp_support import BIG, Recorder, Run, connected, in_both_worlds, meanwhile, streams

@@ -1,7 +1,5 @@
 """Bytes arrive whole and in order, and no faster than they are read."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 

@@ -1,7 +1,5 @@
 """What a protocol is called with, in which order, and what happens when it fails."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

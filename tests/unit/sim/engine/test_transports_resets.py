@@ -4,8 +4,6 @@ A kernel sends RST, not FIN, for a socket that is closed with something unread; 
 `abort()` only drops what it has not handed to the kernel.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """asyncio's TLS on real and on simulated transports."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ssl

@@ -1,7 +1,5 @@
 """A finished run leaves no objects behind."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import weakref

@@ -1,7 +1,5 @@
 """What a disk still has of each log."""
 
-from __future__ import annotations
-
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch

@@ -1,7 +1,5 @@
 """Committed records, one by one, from a running cluster."""
 
-from __future__ import annotations
-
 from minikafka.core.metadata.metadata_records import BrokerRegistered, TopicCreated
 from minikafka.sim.model.metadata_history import MetadataRecordEvent
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """The simulator's model of logs: hash chains, committed records and permitted losses."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import pytest

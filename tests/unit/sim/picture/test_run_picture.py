@@ -1,7 +1,5 @@
 """The page of a run holds its steps, shows a lost record first, and treats all text as text."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The faults of a run are recorded as calls, and the run stays the same."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """A failing run becomes a test with few faults, which fails alike."""
 
-from __future__ import annotations
-
 import importlib.util
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Delta debugging finds the items that a failure needs, in few tests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 

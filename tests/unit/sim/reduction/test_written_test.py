@@ -1,7 +1,5 @@
 """The text of a written test."""
 
-from __future__ import annotations
-
 import ast
 
 from minikafka.faults import Crash

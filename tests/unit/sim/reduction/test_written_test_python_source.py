@@ -1,7 +1,5 @@
 """Values and calls as source code that a formatter leaves alone."""
 
-from __future__ import annotations
-
 import ast
 
 import pytest

@@ -1,7 +1,5 @@
 """A group coordinator and its model without brokers, for testing the group invariants."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 

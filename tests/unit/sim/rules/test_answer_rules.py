@@ -1,7 +1,5 @@
 """Violations of the invariants on responses."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.wire.versions import ApiKey

@@ -1,7 +1,5 @@
 """Violations of the invariants on groups that use the consumer protocol."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The rules of consumer groups hold for streams groups, too: events that break them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Violations of the invariants on the controller's metadata records."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any, cast

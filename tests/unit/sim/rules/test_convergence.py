@@ -1,7 +1,5 @@
 """Violations of the invariants on a cluster's recovery after the faults stop."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 from collections.abc import Callable, Coroutine

@@ -1,7 +1,5 @@
 """Violations of the invariants on Fetch and ListOffsets responses."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """How the invariant observer tracks logs across brokers."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.simulation import Simulation

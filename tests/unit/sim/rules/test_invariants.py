@@ -1,7 +1,5 @@
 """Which checks are called for which event."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.wire.versions import ApiKey

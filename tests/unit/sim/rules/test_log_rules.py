@@ -1,7 +1,5 @@
 """Violations of the invariants on logs."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """Violations of the invariants on metadata images."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

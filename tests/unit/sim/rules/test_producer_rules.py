@@ -1,7 +1,5 @@
 """Violations of the invariants on idempotent producers."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.producer_state import ProducerStates

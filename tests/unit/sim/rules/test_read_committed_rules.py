@@ -1,7 +1,5 @@
 """Violations of the invariants on `read_committed` fetches."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.ids import TopicPartition

@@ -1,7 +1,5 @@
 """Violations of the invariants on reassignments and ISR expansion."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 from uuid import UUID

@@ -1,7 +1,5 @@
 """Violations of the invariants on replication."""
 
-from __future__ import annotations
-
 import uuid
 from types import SimpleNamespace
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Violations of the invariants on share groups."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any, cast

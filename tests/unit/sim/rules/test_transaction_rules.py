@@ -1,7 +1,5 @@
 """Violations of the invariants on transactions."""
 
-from __future__ import annotations
-
 import itertools
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Invariant W1: responses come in request order, however the bytes are split."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

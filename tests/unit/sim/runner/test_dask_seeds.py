@@ -1,7 +1,5 @@
 """A Dask cluster gives the verdicts of one machine."""
 
-from __future__ import annotations
-
 import logging
 import socket
 import subprocess

@@ -1,7 +1,5 @@
 """Jobs and reports, and their serialization between processes."""
 
-from __future__ import annotations
-
 import json
 import sys
 from dataclasses import asdict

@@ -1,7 +1,5 @@
 """A failed seed is replayed before it is reported, to detect nondeterminism."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

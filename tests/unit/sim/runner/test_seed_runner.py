@@ -1,7 +1,5 @@
 """Seeds run in processes of their own, the same everywhere, and leave nothing behind."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Without `fork`, seeds have the same reports, and their processes end with the runner."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """One template serves a process and those forked from it."""
 
-from __future__ import annotations
-
 import signal
 import socket
 import subprocess

@@ -1,7 +1,5 @@
 """The timeline, which shows a trace in readable form."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import pytest

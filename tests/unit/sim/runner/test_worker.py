@@ -1,7 +1,5 @@
 """Every seed starts from the same state, and whatever becomes of it, there is a report."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import resource

@@ -1,7 +1,5 @@
 """The recorder of a run: which brokers had a record, when, and what happened to them."""
 
-from __future__ import annotations
-
 import errno
 
 import pytest

@@ -1,7 +1,5 @@
 """What keeps a cluster from working."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.sim.scenario import run

@@ -1,7 +1,5 @@
 """Stories: the steps that a failure report selects from a run."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.base.ids import TopicPartition

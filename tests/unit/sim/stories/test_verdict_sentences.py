@@ -1,7 +1,5 @@
 """Each rule has a sentence that names what it is about."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.ids import TopicPartition

@@ -1,7 +1,5 @@
 """Detecting a quorum that can never elect a leader."""
 
-from __future__ import annotations
-
 import uuid
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """Each anomaly is found in a history it was planted in, and none in a clean one."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The history of clients."""
 
-from __future__ import annotations
-
 from tests.trials.histories.history import NO_PARTITION, History
 
 

@@ -1,7 +1,5 @@
 """Planted bugs: found, named and taken out again."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 from collections.abc import Callable

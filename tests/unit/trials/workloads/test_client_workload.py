@@ -1,7 +1,5 @@
 """A trial's clients recover from failures inside aiokafka."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any

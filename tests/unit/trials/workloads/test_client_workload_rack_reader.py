@@ -1,7 +1,5 @@
 """A trial's consumer with a rack."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from minikafka.core.replication.selector import RACK_AWARE

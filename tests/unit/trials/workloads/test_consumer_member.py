@@ -1,7 +1,5 @@
 """A trial's own members of the consumer protocol."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A trial's group member restarts after its client fails."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from types import SimpleNamespace

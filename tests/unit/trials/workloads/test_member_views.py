@@ -1,7 +1,5 @@
 """Partition ownership and committed offsets as the members of a consumer group see them."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 

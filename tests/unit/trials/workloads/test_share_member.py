@@ -1,7 +1,5 @@
 """A trial's own members of share groups."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

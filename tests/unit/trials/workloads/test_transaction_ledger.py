@@ -1,7 +1,5 @@
 """The ledger checks the logs against the outcomes of transactions."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.ids import TopicPartition

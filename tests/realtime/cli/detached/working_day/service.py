@@ -3,8 +3,6 @@
 An order for an item that the file `menu` lacks becomes a dead letter.
 """
 
-from __future__ import annotations
-
 import signal
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer

@@ -1,7 +1,5 @@
 """HTTP statuses of Kafka's errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.broker.net.http.errors import error_body, http_error_of, http_status_of

@@ -1,7 +1,5 @@
 """Rules on the headers Host, Origin and Authorization."""
 
-from __future__ import annotations
-
 import pytest
 from multidict import CIMultiDict
 

@@ -1,7 +1,5 @@
 """Stores of certificates in each format."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable
 from pathlib import Path

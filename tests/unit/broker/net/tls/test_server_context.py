@@ -1,7 +1,5 @@
 """Which client certificates a listener accepts, and how it explains a refusal."""
 
-from __future__ import annotations
-
 import ssl
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """TLS of a listener: data of any size, and what a client learns if the handshake fails."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

@@ -1,7 +1,5 @@
 """Admission to a classic group, and the ids that members get."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """LeaveGroup in classic groups."""
 
-from __future__ import annotations
-
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import LeavingMember
 from tests.unit.core.groups.desk import DELAY_MS, Desk

@@ -1,7 +1,5 @@
 """Static members: one live holder for each group.instance.id (KIP-345, G7)."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode

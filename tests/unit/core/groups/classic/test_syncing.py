@@ -1,7 +1,5 @@
 """SyncGroup and Heartbeat: assignments and generations."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Classic members in a consumer group: JoinGroup, SyncGroup, Heartbeat and LeaveGroup."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Reconciliation of one member with its target assignment."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """Members of the consumer protocol: joining, sharing, taking over."""
 
-from __future__ import annotations
-
 import sys
 from types import FrameType
 

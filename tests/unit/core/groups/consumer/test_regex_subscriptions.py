@@ -1,7 +1,5 @@
 """Subscriptions by regular expression."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError

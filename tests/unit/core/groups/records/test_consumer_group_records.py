@@ -1,7 +1,5 @@
 """The records of consumer groups, byte by byte."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

@@ -1,7 +1,5 @@
 """The records of streams groups, byte by byte."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.groups.records.group_records import decode_record, encode_record

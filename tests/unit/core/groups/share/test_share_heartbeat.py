@@ -1,7 +1,5 @@
 """ShareGroupHeartbeat: membership, assignment and the initialization of share state."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Rebuilding a consumer group by replaying its records."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

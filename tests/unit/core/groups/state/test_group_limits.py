@@ -1,7 +1,5 @@
 """Parsing and validation of the `group.consumer.*` configs."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.values import BrokerConfig, ConfigError

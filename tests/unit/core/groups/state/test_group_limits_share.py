@@ -1,7 +1,5 @@
 """Configs of share groups that do not fit together."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.config.values import BrokerConfig, ConfigError

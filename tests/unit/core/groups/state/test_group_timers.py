@@ -1,7 +1,5 @@
 """The group coordinator's timers."""
 
-from __future__ import annotations
-
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.state.group_timers import RETRY_MS, Action, Timers

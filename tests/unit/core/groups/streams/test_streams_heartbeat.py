@@ -1,7 +1,5 @@
 """The tasks that members of a streams group get, and the records of that."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Damage becomes a hole: the log keeps its offsets, its valid batches and the damaged bytes."""
 
-from __future__ import annotations
-
 import uuid
 from random import Random
 

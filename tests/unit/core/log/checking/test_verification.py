@@ -1,7 +1,5 @@
 """The verification after a start reads each byte once, and tolerates changes in its pauses."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.checking.verification import verify_and_repair

@@ -1,7 +1,5 @@
 """The files that record the holes (damaged offset ranges) of a log."""
 
-from __future__ import annotations
-
 from minikafka.core.log.damage.holes import (
     clip_holes_to_log_range,
     hole_file_name,

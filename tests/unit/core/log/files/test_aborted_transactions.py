@@ -1,7 +1,5 @@
 """Files with aborted transactions: what is refused."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.files.aborted_transactions import (

@@ -1,7 +1,5 @@
 """Validation of partition.metadata files."""
 
-from __future__ import annotations
-
 from uuid import UUID
 
 import pytest

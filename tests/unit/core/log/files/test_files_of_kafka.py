@@ -1,7 +1,5 @@
 """The files that Apache Kafka wrote are decoded, and encoded to the same bytes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from itertools import pairwise
 

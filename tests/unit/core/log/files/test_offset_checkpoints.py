@@ -1,7 +1,5 @@
 """Checkpoint files: what is refused."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.ids import TopicPartition

@@ -1,7 +1,5 @@
 """Snapshots of producers: what is refused."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.log.files.producer_snapshot import (

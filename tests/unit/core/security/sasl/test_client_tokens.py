@@ -1,7 +1,5 @@
 """What a client sends to log in: the example of RFC 7677, and brokers that cannot prove the password."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

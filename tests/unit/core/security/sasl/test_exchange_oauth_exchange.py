@@ -1,7 +1,5 @@
 """OAUTHBEARER: tokens without a signature, signed ones, and the answers to wrong ones."""
 
-from __future__ import annotations
-
 import json
 from base64 import urlsafe_b64encode
 from contextlib import nullcontext, suppress

@@ -1,7 +1,5 @@
 """SASL/PLAIN: one token, and Kafka's messages for the wrong ones."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.security.sasl.exchange import AuthenticationRefused, PlainExchange

@@ -1,7 +1,5 @@
 """Keys and signatures in the forms that jose4j accepts, and the packages that they need."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

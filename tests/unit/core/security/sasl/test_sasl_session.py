@@ -1,7 +1,5 @@
 """Which requests a client can send before it is authenticated, and when it must do it again."""
 
-from __future__ import annotations
-
 import pytest
 
 from minikafka.core.base.principal import ANONYMOUS, Principal

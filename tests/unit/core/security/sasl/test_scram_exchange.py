@@ -1,7 +1,5 @@
 """SCRAM: the example of RFC 7677, and every wrong message."""
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import random

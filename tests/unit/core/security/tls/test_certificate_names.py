@@ -1,7 +1,5 @@
 """The users of client certificates, compared with what Java and Kafka return."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """aiohttp runs unmodified: server and client, HTTP and WebSocket, in virtual time."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """aiokafka runs unmodified; what is replaced for it is there, and is put back."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import warnings
