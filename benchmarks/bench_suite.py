@@ -61,7 +61,7 @@ def run_pytest(system: str, tests: Sequence[str]) -> Run:
 def passing_tests(system: str, tests: Sequence[str]) -> list[str]:
     """Try each test in its own process, because a failed one can leave a client that retries for ever."""
     with ThreadPoolExecutor(4) as pool:  # most of those that fail wait for their timeout
-        return [test for run in pool.map(lambda test: run_pytest(system, [test]), tests) for test in run.passed]
+        return [*run.passed for run in pool.map(lambda test: run_pytest(system, [test]), tests)]
 
 
 def measure(system: str, tests: Sequence[str]) -> Run:

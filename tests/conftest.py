@@ -120,7 +120,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         generator.shuffle(modules)
         for module in modules:
             generator.shuffle(module)
-        items[:] = [item for module in modules for item in module]
+        items[:] = [*module for module in modules]
     return (yield)
 
 

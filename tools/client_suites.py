@@ -18,7 +18,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 from tests.conformance.kafka import KAFKA_VERSION, ApacheKafka, KafkaFailedError, fetch_jars, missing_tools
 from tests.support.processes import free_ports
@@ -91,6 +91,7 @@ class Suite(ABC):
 class KafkaPython(Suite):
     """kafka-python: pytest runs each test with the client of the checkout."""
 
+    @override
     def problem(self) -> str | None:
         """Return what is missing in the checkout and how to get it, or None."""
         if (self.checkout / "test" / "integration" / "fixtures.py").exists():
@@ -99,12 +100,14 @@ class KafkaPython(Suite):
             return f"{self.checkout} has no test/service.py: use a git checkout, not the archive of PyPI"
         return f"{self.checkout} has no test/integration: name a git checkout of kafka-python"
 
+    @override
     def version(self) -> str:
         """Return the version of the library."""
         text = (self.checkout / "kafka" / "version.py").read_text("utf-8")
         found = re.search(r"['\"](.+)['\"]", text)
         return found[1] if found else ""
 
+    @override
     def setups(self) -> list[Setup]:
         """Return one broker with id 0, as the fixtures of the suite start it."""
         files = [f"test/integration/test_{name}_integration.py" for name in ("admin", "consumer", "producer")]
@@ -124,10 +127,12 @@ class KafkaPython(Suite):
         }
         return [Setup("", 1, config, tests, first_id=0)]
 
+    @override
     def command(self, setup: Setup, test: str, servers: str, scratch: Path) -> Command:
         """Return pytest with one test."""
         return self._pytest("-q", test, servers=servers)
 
+    @override
     def outcome(self, test: str, status: int, output: str) -> str:
         """Return the outcome of a test; pytest also ends with 0 if the test is skipped."""
         if status != 0:
@@ -157,6 +162,7 @@ class Librdkafka(Suite):
         """The last test's report. It is in the runner's working directory, as the runner truncates long paths."""
         return self.checkout / "tests" / f"report-{self.group_protocol}.json"
 
+    @override
     def problem(self) -> str | None:
         """Return what is missing in the checkout and how to get it, or None."""
         if not (self.checkout / "tests" / "test.c").exists():
@@ -165,12 +171,14 @@ class Librdkafka(Suite):
             return f"{self.checkout}/tests has no test-runner: build it as README.md in that folder describes"
         return None
 
+    @override
     def version(self) -> str:
         """Return the version of the library, from its header: 0x020f00ff is 2.15.0."""
         text = (self.checkout / "src" / "rdkafka.h").read_text("utf-8")
         found = re.search(r"#define RD_KAFKA_VERSION\s+0x(..)(..)(..)", text)
         return ".".join(str(int(part, 16)) for part in found.groups()) if found else ""
 
+    @override
     def setups(self) -> list[Setup]:
         """Return three brokers in three racks, once for each scenario of the suite."""
         text = (self.checkout / "tests" / "test.c").read_text("utf-8")
@@ -197,6 +205,7 @@ class Librdkafka(Suite):
             if tests
         ]
 
+    @override
     def command(self, setup: Setup, test: str, servers: str, scratch: Path) -> Command:
         """Return the test runner with one test."""
         conf = scratch / "test.conf"
@@ -216,6 +225,7 @@ class Librdkafka(Suite):
         arguments = ["./test-runner", "-L", "-K", "-Q", "-p1", "-s", setup.name]
         return Command(arguments, self.checkout / "tests", environment)
 
+    @override
     def outcome(self, test: str, status: int, output: str) -> str:
         """Return the outcome from the report. A runner that dies writes none."""
         try:

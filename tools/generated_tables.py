@@ -168,7 +168,7 @@ def events_page() -> str:
     names = [kind for kind, _ in classes]
     classes.sort(key=lambda pair: names.index(pair[0]))  # keeps the rows of one kind together
     kinds = [_event_row(kind, each) for kind, each in classes]
-    attributes = [row for kind, each in classes for row in _attribute_rows(kind, each)]
+    attributes = [*_attribute_rows(kind, each) for kind, each in classes]
     reasons = [
         (f"`{kind}`", "; ".join(_describe_reason(kind, reason) for reason in words))
         for kind, words in event_reasons.REASONS.items()
@@ -218,7 +218,7 @@ def _routes() -> str:
     rows = []
     for route in sorted(ROUTES, key=lambda route: route.path):
         if route.method == "GET" or route not in FAULT_ROUTES:
-            fields = [field for kind in (route.query, route.body) if kind for field in structs.fields(kind)]
+            fields = [*structs.fields(kind) for kind in (route.query, route.body) if kind]
             names = ", ".join(f"`{field.encode_name}`" for field in fields)
             rows.append((f"`{route.method} {route.path}`", route.about, names))
     return _table(("route", "purpose", "query parameters or body fields"), rows)

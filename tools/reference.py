@@ -77,7 +77,6 @@ def signature(path: str) -> str:
         return f"{name}: {returns}"
     found = inspect.signature(value, annotation_format=Format.STRING)
     name = f"async {name}" if inspect.iscoroutinefunction(value) else name
-    fields = _field_types(value) if inspect.isclass(value) else {}
     arguments, keywords_began = [], False
     for argument in public_parameters(path):
         if argument.kind is argument.KEYWORD_ONLY and not keywords_began:
@@ -89,7 +88,7 @@ def signature(path: str) -> str:
         if argument.kind is argument.VAR_KEYWORD:
             text = f"**{text}"
         if argument.annotation is not argument.empty:
-            text += f": {fields.get(argument.name, argument.annotation)}"
+            text += f": {argument.annotation}"
         if argument.default is not argument.empty:
             text += f" = {_default(argument.default)}"
         arguments.append(text)
@@ -301,8 +300,8 @@ def _class(name: str) -> str:
     if name in CALLED:
         entry = _member(name)
     else:
-        types = inspect.get_annotations(resolve(name))
-        fields = "".join(f"{each}: {_annotation(types[each])}\n" for each in MEMBERS[name] if each not in methods)
+        types = _field_types(resolve(name))
+        fields = "".join(f"{each}: {types[each]}\n" for each in MEMBERS[name] if each not in methods)
         entry = f"### `{name}`\n\n```text\n{fields}```\n\n{_text(name)}"
     calls = {_short_call(name, each): value for each, value in methods.items()}
     return f"{entry}\n{_table(calls)}" if calls else entry

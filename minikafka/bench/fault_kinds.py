@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Collection
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 from msgspec import structs
 
@@ -21,6 +21,7 @@ class ClusterCall(Fault, frozen=True):
 
     endpoints = ()  # a rule's `broker` only selects requests, so reports do not show it as hit
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call the method."""
         return getattr(target, self.name)(**structs.asdict(self))
@@ -47,6 +48,7 @@ class FailNext(_RequestFault, frozen=True):
     api: str | int | None
     error: str | int
 
+    @override
     def __str__(self) -> str:
         return self._with_arguments("the brokers were set to refuse requests")
 
@@ -57,6 +59,7 @@ class LoseResponse(_RequestFault, frozen=True):
     name = "lose_response"
     api: str | int | None
 
+    @override
     def __str__(self) -> str:
         return self._with_arguments("the brokers were set to drop responses")
 
@@ -75,12 +78,14 @@ class SetQuotas(ClusterCall, frozen=True):
     controller_mutation_rate: float | None = None
     connection_creation_rate: float | None = None
 
+    @override
     def effect(self) -> Effect:
         """Return the limits that delay a client."""
         return Effect(
             quota=Quota(self.client_id, self.producer_byte_rate, self.consumer_byte_rate, self.request_percentage)
         )
 
+    @override
     def __str__(self) -> str:
         return self._with_arguments("quotas were set")
 
@@ -91,10 +96,12 @@ class AddBroker(ClusterCall, frozen=True):
     name = "add_broker"
     rack: str | None = None
 
+    @override
     def effect(self) -> Effect:
         """Return that a broker joins."""
         return Effect(adds_broker=True)
 
+    @override
     def __str__(self) -> str:
         return self._with_arguments("a broker was added")
 
@@ -102,6 +109,7 @@ class AddBroker(ClusterCall, frozen=True):
 class _VoterChange(ClusterCall, frozen=True):
     broker: int
 
+    @override
     def effect(self) -> Effect:
         """Return that a lost vote of the node no longer counts."""
         return Effect(resets_votes=(self.broker,))
@@ -112,6 +120,7 @@ class AddVoter(_VoterChange, frozen=True):
 
     name = "add_voter"
 
+    @override
     def __str__(self) -> str:
         return f"{named((self.broker,))} was added to the voters"
 
@@ -121,6 +130,7 @@ class RemoveVoter(_VoterChange, frozen=True):
 
     name = "remove_voter"
 
+    @override
     def __str__(self) -> str:
         return f"{named((self.broker,))} was removed from the voters"
 
@@ -134,6 +144,7 @@ class SetConfig(Fault, frozen=True):
     topic: str | None = None
     broker: int | None = None
 
+    @override
     def __str__(self) -> str:
         owner = f"broker {self.broker}" if self.topic is None else f"the topic {self.topic}"
         values = (f"{name}={format_config_value(value)}" for name, value in self.config.items())
@@ -143,6 +154,7 @@ class SetConfig(Fault, frozen=True):
 class _LinkByCommand(SetLink, frozen=True):
     """A change of a link by a user's command, which may have its own delay and its own units."""
 
+    @override
     def __post_init__(self) -> None:
         pass
 

@@ -11,7 +11,7 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.steps import Steps
 from minikafka.unpatched import asyncio
 
-_DONE = object()
+_DONE = sentinel("_DONE")
 
 
 class BackgroundWork:

@@ -8,7 +8,6 @@ org.apache.kafka.server.logger.LoggingController, RuntimeLoggerManager; KIP-412.
 import logging
 from collections.abc import Iterable, Mapping
 from functools import partial
-from types import MappingProxyType
 
 from minikafka.core.base.errors import invalid_config_error, invalid_request_error
 from minikafka.core.base.ids import BrokerId
@@ -18,7 +17,7 @@ from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 _ROOT = "root"
 _PACKAGE = "minikafka"
 _TRACE = 5
-_LEVELS: Mapping[str, int] = MappingProxyType(
+_LEVELS: Mapping[str, int] = frozendict(
     {
         "DEBUG": logging.DEBUG,
         "ERROR": logging.ERROR,

@@ -4,6 +4,7 @@ Counterpart: kafka.server.DelayedProduce.
 """
 
 from collections.abc import Iterable
+from typing import override
 
 from msgspec import Struct
 
@@ -64,12 +65,14 @@ class _DelayedProduce[T](DelayedOperation):
         self._value = value
         self.answer: Deferred[T] = Deferred()
 
+    @override
     def try_complete(self) -> bool:
         self._acks = [ack for ack in self._acks if not ack.is_complete()]
         if not self._acks:
             self.answer.set_result(self._value)
         return self.answer.done
 
+    @override
     def expire(self) -> None:
         for ack in self._acks:
             ack.fail(ErrorCode.REQUEST_TIMED_OUT)

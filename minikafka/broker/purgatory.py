@@ -8,7 +8,7 @@ Kafka's DelayedOperationPurgatory, with a heap instead of a timing wheel (docs/m
 from collections.abc import Callable, Iterable
 from functools import partial
 from heapq import heapify, heappop, heappush
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, override
 
 from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.base.clock import Clock, Timer, TimerSource
@@ -70,6 +70,7 @@ class DelayedOperation(Watcher):
         """Answer because the deadline has come."""
         raise NotImplementedError
 
+    @override
     def on_condition_changed(self, condition: Condition) -> None:
         """Try again. If a wake and the deadline come in the same tick, the wake wins."""
         if not self.done and self.try_complete():
@@ -94,10 +95,12 @@ class Alarm(DelayedOperation):
         self.deadline_ms = deadline_ms
         self._action = action
 
+    @override
     def try_complete(self) -> bool:
         """Return False: no condition ends an alarm."""
         return False
 
+    @override
     def expire(self) -> None:
         """Call the action."""
         self._action()
@@ -232,12 +235,14 @@ class _PredicateWait(DelayedOperation):
         self._predicate = predicate
         self._answer = answer
 
+    @override
     def try_complete(self) -> bool:
         if not self._predicate():
             return False
         self._answer.set_result(True)
         return True
 
+    @override
     def expire(self) -> None:
         self._answer.set_result(False)
 

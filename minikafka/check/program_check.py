@@ -133,7 +133,7 @@ class ProgramCheck:
         self._missed |= choice.left_out
         defaults = replace(options, fault=(), skip_fault=(), runs=None, seed=None, episode=None)
         full = FaultEpisodeSelector(defaults, self._input, self._baseline, is_single=self._is_single)
-        self._default_faults = [fault for episode in full.default_episodes() for fault in episode.fault_descriptions]
+        self._default_faults = [*episode.fault_descriptions for episode in full.default_episodes()]
         self._search = EpisodeSearch(
             options, self._baseline, choice, self._run_episodes_and_find_anomalies, self._progress
         )

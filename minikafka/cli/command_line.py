@@ -3,6 +3,7 @@
 import os
 from collections.abc import Sequence
 from importlib import import_module
+from typing import override
 
 import click
 lazy from click import shell_completion
@@ -42,12 +43,15 @@ def _load_commands(module: str) -> Group:
 
 
 class _Root(Group):
+    @override
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(dict.fromkeys([*_MODULES, *_load_commands("faults").list_commands(ctx)]))
 
+    @override
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         return _load_commands(_MODULES.get(cmd_name, "faults")).get_command(ctx, cmd_name)
 
+    @override
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         panels = dict.fromkeys(self.list_commands(ctx), _FAULTS)
         panels |= {name: title for title, names in COMMANDS_BY_JOB.items() for name in names}

@@ -3,7 +3,7 @@
 They have the form of the values in `minikafka.faults`, from which routes and commands are derived.
 """
 
-from typing import Any
+from typing import Any, override
 
 from msgspec import structs
 
@@ -54,6 +54,7 @@ class WaitCall(MethodCall, frozen=True, kw_only=True):
     path = "/v1/waits"
     timeout: float | None = None
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call the method with all fields. Its first parameter may have another name than the field."""
         first, *others = structs.asdict(self).items()

@@ -6,7 +6,7 @@ from typing import Any, TypeAlias
 lazy from minikafka.cluster.overview import Overview
 lazy from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
 
-TopicsInput: TypeAlias = Sequence[str] | Mapping[str, int | Mapping[str, Any]]
+type TopicsInput = Sequence[str] | Mapping[str, int | Mapping[str, Any]]
 """Names, or for each name the number of partitions or the options of the topic."""
 Topics: TypeAlias = dict[str, dict[str, Any]]
 """The arguments of `create_topic`, by the name of the topic."""

@@ -7,7 +7,7 @@ org.apache.kafka.clients.admin.Admin.
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.observe import ClusterView
@@ -17,7 +17,7 @@ from minikafka.core.base.steps import Steps, run_to_completion
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.names import is_internal_topic
 
-BrokerCondition: TypeAlias = Literal["up", "paused", "down"]
+type BrokerCondition = Literal["up", "paused", "down"]
 
 _PARTITIONS_AT_ONCE = 50
 """The number of partitions in one step of an overview, which takes about a millisecond."""

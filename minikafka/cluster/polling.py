@@ -49,7 +49,7 @@ _IN_LOOP = (
 Condition: TypeAlias = Callable[[], str | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
 
-AsyncCondition: TypeAlias = Callable[[], str | Awaitable[str | None] | None]
+type AsyncCondition = Callable[[], str | Awaitable[str | None] | None]
 """A `Condition` whose result may have to be awaited."""
 
 
@@ -57,7 +57,7 @@ class ServiceFailed(RuntimeError):
     """A service has exited with an error that the test has not expected."""
 
 
-FailureFinder: TypeAlias = Callable[[], ServiceFailed | None]
+type FailureFinder = Callable[[], ServiceFailed | None]
 """Returns the error that ends a wait before its timeout, if there is one."""
 
 

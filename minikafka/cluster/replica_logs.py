@@ -5,7 +5,7 @@
 
 from collections.abc import Iterator
 from itertools import islice
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
@@ -17,7 +17,7 @@ from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
 
-ReplicaLog: TypeAlias = PartitionLog | DiskLog
+type ReplicaLog = PartitionLog | DiskLog
 
 DISK_LOGS_MAX = 32
 

@@ -9,7 +9,6 @@ import hashlib
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TypeAlias
 from uuid import UUID
 
 from msgspec.structs import replace
@@ -53,7 +52,7 @@ lazy from minikafka.cluster.security.secured_node import SecuredNode
 
 logger = BrokerLogger(__name__)
 
-Address: TypeAlias = tuple[str, int]
+type Address = tuple[str, int]
 _ID_BYTES = 16
 
 

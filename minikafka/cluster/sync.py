@@ -8,7 +8,7 @@ org.apache.kafka.common.test.KafkaClusterTestKit.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING, Self  # noqa: TID251 - hides `__getattr__`
+from typing import TYPE_CHECKING, Self, override  # noqa: TID251 - hides `__getattr__`
 
 from minikafka.broker.net.connection_log import ConnectionRecord
 from minikafka.broker.net.network import Transport
@@ -109,6 +109,7 @@ class Cluster(Blocking):
         self._faults = cluster.faults.on(self._thread.call)
         self._parts = {**cluster._parts, RequestFaults.__name__: self._faults}
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: self._cluster._brokers.describe_state(is_closed=self._thread.has_ended))
 
@@ -361,6 +362,7 @@ class SyncBroker:
         self.id = broker
         self._cluster = cluster
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: f"{self.id} of {self._cluster!r}")
 

@@ -1,5 +1,7 @@
 """`SyncClient`: `Client` for synchronous code."""
 
+from typing import override
+
 from minikafka.cluster.client.single_requests import Client
 from minikafka.cluster.client.values import encoding_in_caller
 from minikafka.cluster.forwarding import Blocking, as_blocking_method
@@ -13,6 +15,7 @@ class SyncClient(Blocking):
     def __init__(self, client: Client, thread: LoopThread) -> None:
         super().__init__(client, thread)
 
+    @override
     def __repr__(self) -> str:
         return wrapper_repr(self, "_wrapped")
 

@@ -1,7 +1,7 @@
 """Faults of simulated disks."""
 
 import errno
-from typing import Any
+from typing import Any, override
 
 from minikafka.faults.machines import (
     BrokerFault,
@@ -14,6 +14,7 @@ class DiskFault(BrokerFault, frozen=True):
 
     needs_simulation = True
 
+    @override
     def _affected_host_or_disk(self, target: Any) -> Any:
         return super()._affected_host_or_disk(target).disk
 
@@ -25,6 +26,7 @@ class FailNext(DiskFault, frozen=True):
     operation: str
     code: int = errno.EIO
 
+    @override
     def __str__(self) -> str:
         return f"the disk of {self._broker_name} was set to fail at its next {self.operation}"
 
@@ -36,6 +38,7 @@ class SlowFsync(DiskFault, frozen=True):
     least: float
     greatest: float
 
+    @override
     def __str__(self) -> str:
         return f"each fsync of {self._broker_name} took up to {format_seconds(self.greatest)}"
 
@@ -45,6 +48,7 @@ class Mend(DiskFault, frozen=True):
 
     name = "mend"
 
+    @override
     def __str__(self) -> str:
         return f"the disk of {self._broker_name} was repaired"
 
@@ -57,6 +61,7 @@ class Rot(DiskFault, frozen=True):
     position: int
     bit: int
 
+    @override
     def __str__(self) -> str:
         return f"a bit flipped in byte {self.position} of {self.file} on {self._broker_name}"
 
@@ -68,6 +73,7 @@ class CutFile(DiskFault, frozen=True):
     file: str
     size: int
 
+    @override
     def __str__(self) -> str:
         return f"{self.file} on {self._broker_name} was cut to {self.size} bytes"
 
@@ -78,6 +84,7 @@ class LoseFile(DiskFault, frozen=True):
     name = "lose"
     file: str
 
+    @override
     def __str__(self) -> str:
         return f"{self.file} on {self._broker_name} was deleted"
 
@@ -89,5 +96,6 @@ class PutFile(DiskFault, frozen=True):
     file: str
     data: bytes
 
+    @override
     def __str__(self) -> str:
         return f"{self.file} on {self._broker_name} was overwritten"

@@ -1,5 +1,7 @@
 """Moves of partition leaders and coordinators."""
 
+from typing import override
+
 from minikafka.faults.effect import Effect
 from minikafka.faults.fault import Fault
 
@@ -24,6 +26,7 @@ class MoveLeader(LeaderFault, frozen=True):
     partition: int
     to: int
 
+    @override
     def __str__(self) -> str:
         return f"broker {self.to} was chosen to lead {self.topic}-{self.partition}"
 
@@ -42,10 +45,12 @@ class ElectLeader(LeaderFault, frozen=True):
     partition: int
     unclean: bool = False
 
+    @override
     def effect(self) -> Effect:
         """Permit a loss of committed records if the election is unclean."""
         return Effect(elects_uncleanly=(self.topic, self.partition) if self.unclean else None)
 
+    @override
     def __str__(self) -> str:
         kind = "an unclean" if self.unclean else "a preferred"
         return f"{kind} election was requested for {self.topic}-{self.partition}"
@@ -65,6 +70,7 @@ class MoveCoordinator(LeaderFault, frozen=True):
     group: str | None = None
     transactional_id: str | None = None
 
+    @override
     def __str__(self) -> str:
         what = f"transaction {self.transactional_id}" if self.group is None else f"group {self.group}"
         return f"broker {self.to} was chosen to coordinate {what}"

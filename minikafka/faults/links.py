@@ -1,7 +1,7 @@
 """Faults of the links between brokers and clients."""
 
 from math import inf
-from typing import Any, ClassVar, Literal, TypeAlias
+from typing import Any, ClassVar, Literal, TypeAlias, override
 
 from msgspec import structs
 
@@ -20,6 +20,7 @@ class LinkFault(Fault, frozen=True):
 
     path = "/v1/network"
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call the method of `target.network`."""
         return getattr(target.network, self.name)(**structs.asdict(self))
@@ -49,10 +50,12 @@ class NetworkPartition(BetweenSides, frozen=True):
     repair = "heal"
     oneway: bool = False
 
+    @override
     def effect(self) -> Effect:
         """Cut the links between the sides."""
         return Effect(cuts=Links(self.a, self.b))
 
+    @override
     def __str__(self) -> str:
         if self.oneway:
             return f"the link {self._describe_endpoints(oneway=True)} was cut in that direction"
@@ -95,12 +98,14 @@ class SetLink(BetweenSides, frozen=True):
         if self.bandwidth == 0:
             raise ValueError("bandwidth must be above 0, not 0: use partition")
 
+    @override
     def effect(self) -> Effect:
         """Slow the links between the sides."""
         latency = self.latency[1] if isinstance(self.latency, tuple) else self.latency
         delay_s = (latency or 0.0) + (self.jitter or 0.0)
         return Effect(slows=Links(self.a, self.b), delay_s=delay_s, bandwidth=self.bandwidth, loss=self.loss)
 
+    @override
     def __str__(self) -> str:
         changes = []
         if self.latency is not None:
@@ -140,10 +145,12 @@ class Disconnect(LinkFault, frozen=True):
         """The reason that `cluster.connections` shows."""
         return f"it was {_ENDED[self.how]} by network.disconnect"
 
+    @override
     def effect(self) -> Effect:
         """End the client's connections."""
         return Effect(disconnects=self.client, disconnects_from=self.broker, is_silent=self.how == "silent")
 
+    @override
     def __str__(self) -> str:
         to = "" if self.broker is None else f" to broker {self.broker}"
         return f"the connections of {self.client}{to} were {_ENDED[self.how]}"
@@ -166,10 +173,12 @@ class DropIdle(LinkFault, frozen=True):
         if not self.after:
             raise ValueError(f"after must be above 0 seconds, not {self.after}")
 
+    @override
     def effect(self) -> Effect:
         """Drop the connections that stay idle."""
         return Effect(drops_idle_after_s=self.after)
 
+    @override
     def __str__(self) -> str:
         return f"the network began to drop connections that are idle for {format_seconds(self.after)}"
 
@@ -185,10 +194,12 @@ class DropConnects(LinkFault, frozen=True):
     repair = "heal"
     broker: int
 
+    @override
     def effect(self) -> Effect:
         """Leave new connections unanswered."""
         return Effect(refuses=self.endpoints, is_silent=True)
 
+    @override
     def __str__(self) -> str:
         return f"connects of clients to broker {self.broker} began to get no answer"
 
@@ -198,10 +209,12 @@ class Heal(LinkFault, frozen=True):
 
     name = "heal"
 
+    @override
     def effect(self) -> Effect:
         """End the faults of all links."""
         return Effect(heals_links=True)
 
+    @override
     def __str__(self) -> str:
         return "all links were repaired"
 
@@ -212,6 +225,7 @@ class Reconnect(BetweenSides, frozen=True):
     name = "reconnect"
     needs_simulation = True
 
+    @override
     def __str__(self) -> str:
         return f"the cut {self._describe_endpoints()} ended"
 
@@ -222,6 +236,7 @@ class Reset(BetweenSides, frozen=True):
     name = "reset"
     needs_simulation = True
 
+    @override
     def __str__(self) -> str:
         return f"the connections {self._describe_endpoints()} were reset"
 
@@ -234,6 +249,7 @@ class Refuse(LinkFault, frozen=True):
     host: Endpoint
     refuse: bool = True
 
+    @override
     def __str__(self) -> str:
         what = "refused new connections" if self.refuse else "accepted new connections again"
         return f"{named(self.endpoints)} {what}"

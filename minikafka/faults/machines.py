@@ -1,6 +1,6 @@
 """Faults of a broker's process or machine."""
 
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, TypeAlias, override
 
 from msgspec import structs
 
@@ -19,6 +19,7 @@ class BrokerFault(Fault, frozen=True):
     path = "/v1/brokers/{broker}"
     broker: Endpoint
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call the method of `target.broker(id)`."""
         return getattr(self._affected_host_or_disk(target), self.name)(*structs.astuple(self)[1:])
@@ -37,10 +38,12 @@ class Stop(BrokerFault, frozen=True):
     name = "stop"
     repair = "restart"
 
+    @override
     def effect(self) -> Effect:
         """Stop the process after it has handed its roles over."""
         return Effect(stops=self.endpoints, is_orderly=True)
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} began to shut down"
 
@@ -59,11 +62,13 @@ class Crash(BrokerFault, frozen=True):
     def __post_init__(self) -> None:
         validate_and_lowercase_choice(self, "mode", CrashMode)
 
+    @override
     def effect(self) -> Effect:
         """Stop the process. Without power, no kernel closes its connections."""
         is_power = self.mode == "power"
         return Effect(stops=self.endpoints, is_silent=is_power, loses_unflushed_data=is_power)
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} {'lost power' if self.mode == 'power' else 'was killed'}"
 
@@ -82,6 +87,7 @@ class Restart(BrokerFault, frozen=True):
     version: str | float | None = None
     config: dict[str, Any] | None = None
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call `restart` with the changes; the host of a client takes none."""
         changes = list(structs.asdict(self).items())[1:]
@@ -89,10 +95,12 @@ class Restart(BrokerFault, frozen=True):
             **{name: value for name, value in changes if value is not None}
         )
 
+    @override
     def effect(self) -> Effect:
         """Start the process."""
         return Effect(starts=self.endpoints)
 
+    @override
     def __str__(self) -> str:
         words = [f"{self._broker_name} was started again"]
         if self.port is not None:
@@ -119,10 +127,12 @@ class Pause(BrokerFault, frozen=True):
     def __post_init__(self) -> None:
         require_number_in_range("seconds", self.seconds)
 
+    @override
     def effect(self) -> Effect:
         """Stop the process, and leave its connections open."""
         return Effect(stops=self.endpoints, is_frozen=True, is_silent=True)
 
+    @override
     def __str__(self) -> str:
         length = "" if self.seconds is None else f" for {format_seconds(self.seconds)}"
         return f"{self._broker_name} was paused{length}"
@@ -133,6 +143,7 @@ class Resume(BrokerFault, frozen=True):
 
     name = "resume"
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} continued"
 
@@ -143,10 +154,12 @@ class Isolate(BrokerFault, frozen=True):
     name = "isolate"
     repair = "heal"
 
+    @override
     def effect(self) -> Effect:
         """Cut the links to all other nodes."""
         return Effect(isolates=self.endpoints)
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} was cut off from all other brokers"
 
@@ -156,10 +169,12 @@ class ReplaceDisk(BrokerFault, frozen=True):
 
     name = "replace_disk"
 
+    @override
     def effect(self) -> Effect:
         """Lose the broker's data."""
         return Effect(wipes=self.endpoints)
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} got an empty disk"
 
@@ -170,10 +185,12 @@ class FreezeMetadata(BrokerFault, frozen=True):
     name = "freeze_metadata"
     repair = "thaw_metadata"
 
+    @override
     def effect(self) -> Effect:
         """Keep the broker's metadata as it is."""
         return Effect(freezes_metadata=self.endpoints)
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} began to send stale metadata"
 
@@ -183,6 +200,7 @@ class ThawMetadata(BrokerFault, frozen=True):
 
     name = "thaw_metadata"
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} sent current metadata again"
 
@@ -200,14 +218,17 @@ class RotateCertificate(BrokerFault, frozen=True):
     expired: bool = False
     trusted: bool = True
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call the method of `target.broker(id)`."""
         return self._affected_host_or_disk(target).rotate_certificate(expired=self.expired, trusted=self.trusted)
 
+    @override
     def effect(self) -> Effect:
         """Refuse new connections until the broker has a valid certificate."""
         return Effect(accepts=self.endpoints) if self.trusted and not self.expired else Effect(refuses=self.endpoints)
 
+    @override
     def __str__(self) -> str:
         issuer = "" if self.trusted else " from an unknown authority"
         return f"{self._broker_name} got {'an expired' if self.expired else 'a new'} certificate{issuer}"
@@ -220,6 +241,7 @@ class ClockSkew(BrokerFault, frozen=True):
     needs_simulation = True
     seconds: float
 
+    @override
     def __str__(self) -> str:
         how = f"{format_seconds(abs(self.seconds))} {'ahead' if self.seconds > 0 else 'back'}"
         return f"the clock of {self._broker_name} was set {how if self.seconds else 'right'}"
@@ -233,6 +255,7 @@ class Busy(BrokerFault, frozen=True):
     seconds: float
     part: float = 0.05
 
+    @override
     def __str__(self) -> str:
         return f"steps of {self._broker_name} took up to {format_seconds(self.seconds)}"
 
@@ -244,6 +267,7 @@ class Signal(BrokerFault, frozen=True):
     needs_simulation = True
     number: int
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} got signal {self.number}"
 
@@ -254,6 +278,7 @@ class BrokerEvent(BrokerFault, frozen=True):
     needs_simulation = True
     reason: str = ""
 
+    @override
     def apply(self, target: Any) -> Any:
         """Raise TypeError."""
         raise TypeError(f"{self!r} is the outcome of a fault: apply that fault instead")
@@ -264,6 +289,7 @@ class Exit(BrokerEvent, frozen=True):
 
     name = "exit"
 
+    @override
     def __str__(self) -> str:
         how = f"halted, because its disk failed: {self.reason}" if self.reason else "shut down"
         return f"{self._broker_name} {how}"
@@ -274,5 +300,6 @@ class FailedStart(BrokerEvent, frozen=True):
 
     name = "failed_start"
 
+    @override
     def __str__(self) -> str:
         return f"{self._broker_name} could not start: {self.reason}"

@@ -1,5 +1,7 @@
 """Faults of the schema registry."""
 
+from typing import override
+
 from minikafka.faults.fault import Fault
 from minikafka.faults.wording import format_seconds
 
@@ -16,6 +18,7 @@ class StopSchemaRegistry(RegistryFault, frozen=True):
     name = "stop_schema_registry"
     repair = "start_schema_registry"
 
+    @override
     def __str__(self) -> str:
         return "the schema registry was stopped"
 
@@ -25,6 +28,7 @@ class StartSchemaRegistry(RegistryFault, frozen=True):
 
     name = "start_schema_registry"
 
+    @override
     def __str__(self) -> str:
         return "the schema registry was started again"
 
@@ -44,6 +48,7 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
     delay: float | None = None
     times: int | None = None
 
+    @override
     def __str__(self) -> str:
         which = ""
         if self.times is not None:
@@ -58,5 +63,6 @@ class HealSchemaRegistry(RegistryFault, frozen=True):
 
     name = "heal_schema_registry"
 
+    @override
     def __str__(self) -> str:
         return "the schema registry was repaired"

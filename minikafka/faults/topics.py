@@ -1,6 +1,6 @@
 """Changes of topics."""
 
-from typing import Any
+from typing import Any, override
 
 from msgspec import structs
 
@@ -15,6 +15,7 @@ class TopicChange(Fault, frozen=True):
     needs_simulation = True
     topic: str
 
+    @override
     def apply(self, target: Any) -> Any:
         """Call the method of the simulation's cluster."""
         arguments = structs.asdict(self)
@@ -29,6 +30,7 @@ class CreateTopic(TopicChange, frozen=True):
     replication_factor: int | None = None
     config: dict[str, Any] | None = None
 
+    @override
     def __str__(self) -> str:
         return f"the topic {self.topic} was created"
 
@@ -38,6 +40,7 @@ class DeleteTopic(TopicChange, frozen=True):
 
     name = "delete_topic"
 
+    @override
     def __str__(self) -> str:
         return f"the topic {self.topic} was deleted"
 
@@ -49,10 +52,12 @@ class Reassign(TopicChange, frozen=True):
     partition: int
     replicas: tuple[int, ...] | None
 
+    @override
     def effect(self) -> Effect:
         """Move the replicas."""
         return Effect(reassigns=Move(self.topic, self.partition, self.replicas))
 
+    @override
     def __str__(self) -> str:
         if self.replicas is None:
             return f"the reassignment of {self.topic}-{self.partition} was cancelled"

@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from subprocess import DEVNULL, PIPE
+from typing import override
 
 from minikafka.core.base.words import without_colours
 from minikafka.system import (
@@ -91,12 +92,14 @@ class ChildProcess(asyncio.SubprocessProtocol):
             await self.kill()
             raise
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """Store the first process."""
         self._transport = transport  # type: ignore[assignment]  # of a subprocess
         assert self._transport is not None
         self.family.track_root_process(self._transport.get_pid())
 
+    @override
     def pipe_data_received(self, fd: int, data: bytes | str) -> None:
         """Pass each complete line to `on_line`."""
         assert isinstance(data, bytes)
@@ -113,6 +116,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         except Exception as error:  # noqa: BLE001 - `wait` raises it; the loop would only log it
             self._error = self._error or error
 
+    @override
     def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
         """Pass the last line to `on_line`, even if it lacks a newline."""
         if self._rests.get(fd):
@@ -120,6 +124,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         self._rests.pop(fd, None)
         self._finish_if_exited_and_drained()
 
+    @override
     def process_exited(self) -> None:
         """Store the end of the redirected output in `tail`."""
         with self._file as file:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.partition_state import ReplicaState
@@ -34,7 +34,7 @@ class TopicOffsets(NamedTuple):
     partitions: list[dict[str, Any]]
 
 
-Offsets: TypeAlias = Mapping[str, TopicOffsets]
+type Offsets = Mapping[str, TopicOffsets]
 
 
 def read_offsets(brokers: Brokers) -> Steps[Offsets]:

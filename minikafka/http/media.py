@@ -7,7 +7,7 @@ or has a number of a million digits.
 import base64
 import codecs
 import json
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 
 import msgspec
 
@@ -15,7 +15,7 @@ from minikafka.broker.net.http.errors import HttpError, bad_request
 from minikafka.broker.net.http.guard import negotiate_media_type
 from minikafka.core.base.errors import ErrorCode
 
-Media: TypeAlias = Literal["json", "msgpack"]
+type Media = Literal["json", "msgpack"]
 
 CONTENT_TYPES: dict[Media, str] = {"json": "application/json", "msgpack": "application/msgpack"}
 

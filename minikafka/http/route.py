@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Annotated, Any, Literal, TypeAlias
+from typing import Annotated, Any, Literal
 from urllib.parse import unquote
 
 from msgspec import Meta
@@ -29,7 +29,7 @@ from minikafka.http.structs import Fields, Id, Positive, openapi_description
 lazy from minikafka.cluster.tracing.search import Progress
 lazy from minikafka.http.record_schemas import RecordSchemas
 
-Kind: TypeAlias = Literal["data", "text", "events"]
+type Kind = Literal["data", "text", "events"]
 
 READ_SECONDS = 30.0
 """Time limit of a handler that does not wait for anything by itself."""

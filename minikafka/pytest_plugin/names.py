@@ -31,7 +31,7 @@ class PluginOptions:
     ) -> None:
         """Add an option, unless another plugin has it. Without `convert`, it takes no value."""
         self._defaults[flag] = attributes.get("default")
-        others = [option for other in self._groups() for option in other.options]
+        others = [*other.options for other in self._groups()]
         if any(flag in option.names() or option.dest == _argparse_dest(flag) for option in others):
             return
         if convert is None:

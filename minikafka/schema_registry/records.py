@@ -103,7 +103,7 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
         return str(UUID(bytes=self.md5_digest))
 
 
-RegistryKey: TypeAlias = SchemaKey | SubjectKey | ContextKey
+type RegistryKey = SchemaKey | SubjectKey | ContextKey
 
 
 class RegistryRecord(NamedTuple):

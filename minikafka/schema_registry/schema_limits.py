@@ -10,7 +10,7 @@ many paths to one type. `collect_nested_incompatibilities` therefore visits each
 from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -144,7 +144,7 @@ class TypePair(NamedTuple):
     context: Any = None
 
 
-IncompatibilitySearch: TypeAlias = Generator[Any, Any]
+type IncompatibilitySearch = Generator[Any, Any]
 """The comparison of one pair. It yields its problems.
 
 For the problems of inner types it yields a `TypePair`, and receives their list.

@@ -5,7 +5,7 @@ the subject `orders-value` in the context `.staging`. Other names are in the def
 """
 
 import unicodedata
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 DEFAULT_CONTEXT = "."
 GLOBAL_CONTEXT = ".__GLOBAL"
@@ -35,6 +35,7 @@ class SubjectName(NamedTuple):
         """The text before the name: empty in the default context."""
         return "" if self.context == DEFAULT_CONTEXT else f":{self.context}:"
 
+    @override
     def __str__(self) -> str:
         return self.context_prefix + self.name
 

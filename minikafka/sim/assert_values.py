@@ -4,6 +4,7 @@ A program that catches the `AssertionError` therefore sees the message that Pyth
 """
 
 from collections.abc import Callable, Hashable
+from typing import override
 
 _VALUES = "_minikafka_values"
 _failed_places: set[Hashable] = set()
@@ -15,9 +16,11 @@ class _LateValues:
     def __init__(self, describe: Callable[[], str]) -> None:
         self._describe = describe
 
+    @override
     def __str__(self) -> str:
         return f"{self._describe()}\n(This assert failed more than once, so its values were read after the run.)"
 
+    @override
     def __reduce__(self) -> tuple[type[str], tuple[str]]:
         # A program can pickle or copy the error, whatever the operands are.
         return str, (str(self),)

@@ -170,7 +170,7 @@ def _read_value_at(log: PartitionLog, offset: Offset) -> list[bytes]:
         return []
     try:
         batches = log.read(offset, 1, log.log_end_offset, at_least_one=True).batches
-        records = [record for batch in batches if not batch.is_control for record in decode_records(batch)]
+        records = [*decode_records(batch) for batch in batches if not batch.is_control]
     except KafkaError:
         return []
     return [bytes(record.value or b"") for record in records if record.offset == offset]

@@ -9,7 +9,7 @@ import random
 from collections.abc import Callable, Coroutine, Hashable, Mapping, Sequence
 from functools import partial
 from inspect import isawaitable, iscoroutine
-from typing import Any
+from typing import Any, override
 
 from minikafka.cluster.brokers import WrongBrokerState
 from minikafka.cluster.cluster import AsyncCluster
@@ -77,6 +77,7 @@ class BrokerHost:
         self._booted = 1
         self._unstarted: str | None = None
 
+    @override
     def __repr__(self) -> str:
         return f"<BrokerHost {self.id}>"
 

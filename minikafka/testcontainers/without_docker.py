@@ -2,7 +2,7 @@
 
 import re
 from types import FunctionType
-from typing import Any, ClassVar, NoReturn, Self
+from typing import Any, ClassVar, NoReturn, Self, override
 
 from testcontainers.core.container import DockerContainer
 
@@ -33,6 +33,7 @@ class WithoutDocker(DockerContainer):
         """The running `minikafka.Cluster`, with its faults, waits and records."""
         return self._running_container().cluster
 
+    @override
     def start(self) -> Self:
         """Choose the ports. The broker starts when it gets the start script, as in Docker."""
         if hasattr(self, "_configure"):  # since testcontainers 4.4.1
@@ -62,27 +63,33 @@ class WithoutDocker(DockerContainer):
             self._container.start_broker(command)
         return self
 
+    @override
     def stop(self, force: bool = True, delete_volume: bool = True) -> None:
         """Stop the broker and discard its data."""
         if self._container is not None:
             self._container.remove()
 
+    @override
     def get_container_host_ip(self) -> str:
         """Return the host name at which clients reach the broker."""
         return HOST
 
+    @override
     def get_exposed_port(self, port: int) -> int:
         """Return the port on this machine for a port of the container."""
         return self._running_container().host_port(port)
 
+    @override
     def get_docker_client(self) -> NoReturn:
         """Raise NotImplementedError, because there is no Docker client."""
         raise needs_docker_error("get_docker_client()")
 
+    @override
     def get_container_info(self) -> NoReturn:
         """Raise NotImplementedError, because there is no container to inspect."""
         raise needs_docker_error("get_container_info()")
 
+    @override
     def exec(self, command: object) -> NoReturn:
         """Raise NotImplementedError, because there is no container to run a command in."""
         raise needs_docker_error("exec()")

@@ -160,7 +160,7 @@ def _plan(cls: type) -> tuple[_Field, ...]:
     )
 
 
-_DEFAULT: Any = object()
+_DEFAULT: Any = sentinel("_DEFAULT")
 
 
 def _fill(cls: type, given: Any) -> Any:

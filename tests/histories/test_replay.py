@@ -63,7 +63,7 @@ def differences_of(history, run):
 
 
 def listed(seed, causes):
-    return {key for seeds in causes.values() for key in seeds.get(seed, ())}
+    return {*seeds.get(seed, ()) for seeds in causes.values()}
 
 
 @pytest.mark.long

@@ -33,11 +33,10 @@ def rules_without_ablation(root: Path) -> list[str]:
 def violated_invariants(root: Path) -> set[str]:
     """Return the invariants that a test violates, according to its name, or that a planted bug violates."""
     named = {
-        rule
+        *rules_shown(function.name)
         for path in modules(root, "tests/unit/sim", "tests/unit/trials")
         for function in functions(parsed(path))
         if function.name.startswith("test_")
-        for rule in rules_shown(function.name)
     }
     return named.union(BY_TEST, BY_BUG)
 
@@ -90,7 +89,7 @@ def test_every_documented_safety_rule_has_a_code_mutation_that_disables_it() -> 
 
 
 def test_every_code_mutation_listed_for_a_safety_rule_exists() -> None:
-    used = [each for found in ABLATIONS.values() for each in found]
+    used = [*found for found in ABLATIONS.values()]
     assert all(ABLATIONS.values())
     assert [name for name in (*used, *EXPLORED) if name not in MUTATIONS] == []
 

@@ -82,7 +82,7 @@ def test_image_is_slim_and_not_root(dockerfile: Instructions) -> None:
 
 def test_dockerfile_copies_only_existing_files_that_are_not_ignored(dockerfile: Instructions) -> None:
     allowed = (DOCKER / "Dockerfile.dockerignore").read_text("utf-8").splitlines()
-    copied = [s for name, rest in dockerfile if name == "COPY" for s in rest.split()[:-1]]
+    copied = [*rest.split()[:-1] for name, rest in dockerfile if name == "COPY"]
     assert copied
     assert [s for s in copied if not (ROOT / s).exists() or f"!{s}" not in allowed] == []
 

@@ -63,11 +63,9 @@ def misshapen_design_notes(root: Path) -> list[str]:
 
 def unmatched_divergences(root: Path) -> list[str]:
     """Return the divergences that are only in the code, or only in docs/divergence.md."""
-    marked = {name for path in modules(root, "minikafka") for name in MARKER.findall(path.read_text("utf-8"))}
+    marked = {*MARKER.findall(path.read_text("utf-8")) for path in modules(root, "minikafka")}
     named = marked | {
-        name
-        for path in modules(root, "tests/conformance")
-        for name in re.findall(r'entry="([\w-]+)"', path.read_text("utf-8"))
+        *re.findall(r'entry="([\w-]+)"', path.read_text("utf-8")) for path in modules(root, "tests/conformance")
     }
     described = ENTRY.findall((root / "docs" / "divergence.md").read_text("utf-8"))
     complaints = [f"{name}: not in docs/divergence.md" for name in sorted(named - set(described))]
@@ -89,7 +87,7 @@ def glossary_identifiers(text: str) -> list[str]:
     """Return the identifiers in the second column of the glossary's tables of terms."""
     rows = [line.split("|") for line in text.splitlines() if line.startswith("|")]
     cells = [row[2] for row in rows if len(row) > 3]
-    return [name for cell in cells for name in re.findall(r"`(\w+)", cell)]
+    return [*re.findall(r"`(\w+)", cell) for cell in cells]
 
 
 def unused_words(root: Path) -> list[str]:

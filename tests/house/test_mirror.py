@@ -49,7 +49,7 @@ def stray_scenario_tests(root: Path) -> list[str]:
 
 def untested_modules(root: Path) -> list[str]:
     """Return the folders of the package without a test."""
-    tested = {name for path in modules(root, "tests") for name in path.relative_to(root).parts}
+    tested = {*path.relative_to(root).parts for path in modules(root, "tests")}
     folders = {path.parent for path in modules(root, "minikafka")} - {root / "minikafka"}
     return sorted(f"{folder.name}/: no tests" for folder in folders if folder.name not in tested)
 

@@ -171,7 +171,6 @@ def test_stale_missing_or_repeated_name_in_dunder_all_is_reported(text: str, tmp
         "_hidden = 3",
         "LIMIT = 3",
         "T = TypeVar('T')\n__all__ = ['f']\ndef f(): ...",
-        "__all__ = ['later']\ndef __getattr__(name): ...",
     ],
 )
 def test_re_exports_and_private_names_are_allowed(text: str, tmp_path: Path) -> None:

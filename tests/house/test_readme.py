@@ -15,7 +15,7 @@ TARGET = re.compile(r"^([a-z][\w-]*):", re.MULTILINE)
 def wrong_layout(root: Path) -> list[str]:
     """Return the folders that the layout in CONTRIBUTING.md lacks, or that do not exist."""
     diagram = next(iter(code_blocks((root / "CONTRIBUTING.md").read_text("utf-8"), "text")))
-    named = {name for line in diagram.splitlines() for name in re.findall(r"(\w+)/", line[:28])}
+    named = {*re.findall(r"(\w+)/", line[:28]) for line in diagram.splitlines()}
     present = set(packages(root))
     return [f"{name}/ is not in the layout" for name in sorted(present - named)] + [
         f"{name}/ is not there" for name in sorted(named - present)

@@ -32,7 +32,7 @@ def record():
         figures[f"client_suites {suite}"] = [f"0 differences in {count} tests"]
 
     def run(command):
-        found = [line for words, lines in figures.items() if words in command for line in lines]
+        found = [*lines for words, lines in figures.items() if words in command]
         return {"command": command, "figures": found, "cores": 2, "tables": [WIRE if "wire" in command else START]}
 
     result = {"outcome": "passed", "version": "1.2.0", "package": "abc"}

@@ -14,7 +14,7 @@ import sys
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import minikafka
 from minikafka import faults
@@ -24,9 +24,9 @@ from tools.public_api import CALLED, IN_OTHER_PAGES, MEMBERS, has_member, public
 
 __all__ = ["Surface", "current_surface", "read_surface", "removals", "surface_text"]
 
-Surface: TypeAlias = Mapping[str, tuple[str, ...]]
+type Surface = Mapping[str, tuple[str, ...]]
 """The members or parameters by name; each key ends in ` has` or ` takes`."""
-Found: TypeAlias = Iterator[tuple[str, list[str]]]
+type Found = Iterator[tuple[str, list[str]]]
 
 MODULES = ("minikafka", "minikafka.sim", "minikafka.faults", "minikafka.testcontainers")
 
@@ -122,7 +122,7 @@ def pytest_surface() -> Found:
 
     parser = pytest.Parser(_ispytest=True)
     pytest_plugin.pytest_addoption(parser)
-    added = [option for group in parser._groups for option in group.options]
+    added = [*group.options for group in parser._groups]
     yield "pytest takes", [f"{option.names()[0]}=" for option in added]
     yield "pytest.ini has", sorted(parser._inidict)
     yield "pytest has", [name for name in pytest_plugin.__all__ if "pytest_" not in name]

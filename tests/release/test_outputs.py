@@ -24,7 +24,7 @@ def test_outputs_keep_their_documented_structure(group: str, tmp_path: Path) -> 
 def test_each_recorded_route_and_command_has_a_probe() -> None:
     """So has each option for machine-readable output."""
     surface = read_surface((LATEST / "surface.txt").read_text("utf-8"))
-    probes = [name for group in OUTPUTS.values() for name in group]
+    probes = [*group for group in OUTPUTS.values()]
     missing = []
     for key, items in surface.items():
         if found := re.fullmatch(r"([A-Z]+ /\S*|minikafka [a-z_ -]+) takes", key):

@@ -50,7 +50,7 @@ async def commits_finished(bootstrap: str) -> None:
 
         while True:
             found = await source.getmany(timeout_ms=500)
-            records = [record for each in found.values() for record in each]
+            records = [*each for each in found.values()]
             if records:
                 await asyncio.gather(*map(work, records))
                 await source.commit()

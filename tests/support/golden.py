@@ -49,7 +49,7 @@ def run_block(block: str, run: Callable[[Command], list[str]]) -> str:
     if not commands:
         assert not separator, f"output without a command: {block}"
         return block
-    said = [line for command in commands for line in run(Command(command))]
+    said = [*run(Command(command)) for command in commands]
     return "\n".join([before, SEPARATOR, *said])
 
 

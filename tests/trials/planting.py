@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, override
 
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import warm_up_simulator
@@ -23,10 +23,12 @@ def simulator_with_bug(bug: str | None) -> Iterator[None]:
 class _SimTestWithBug(SimTest):
     bug: str
 
+    @override
     def run_seed(self, *args: Any, **options: Any) -> Report:
         with simulator_with_bug(self.bug):
             return super().run_seed(*args, **options)
 
+    @override
     def assert_seed_passes_in_process(self, **options: Any) -> None:
         with simulator_with_bug(self.bug):
             super().assert_seed_passes_in_process(**options)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, is_dataclass, replace
 from inspect import signature
 from math import ceil, inf
 from pathlib import Path
-from typing import Any, ClassVar, Self
+from typing import Any, ClassVar, Self, override
 
 from minikafka.sim.reduction.candidate_runs import Budget, CandidateRuns
 from minikafka.sim.reduction.recorded_faults import FaultFunctionCall, RecordedFaultRun
@@ -45,10 +45,12 @@ class WrittenTrial(GeneratedTest):
     may_drop_configs: ClassVar[bool] = True
 
     @property
+    @override
     def imported_modules(self) -> list[str]:
         """The modules that the file imports in any case."""
         return [*super().imported_modules, self.scenario[0]]
 
+    @override
     def shortened(self, failed_s: float) -> list[Self]:
         """Return tests whose clients end soon after the failure, the shortest one first."""
         seconds = self.clients["seconds"]
@@ -65,16 +67,19 @@ class WrittenTrial(GeneratedTest):
     def _ending_at(self, seconds: int) -> Self:
         return replace(self._with_faults_before(seconds), clients={**self.clients, "seconds": seconds})
 
+    @override
     def _scenario_imports(self) -> list[tuple[str, str]]:
         named: list[Any] = referenced_dataclasses(self.clients.values())
         if self.bug is not None:
             named.append(with_planted_bug)
         return [self.scenario, *((each.__module__, each.__name__) for each in named)]
 
+    @override
     def _decorator_lines(self, options: Mapping[str, Any]) -> list[str]:
         bug = [] if self.bug is None else format_source(SourceCall(with_planted_bug.__name__, (self.bug,)), prefix="@")
         return [*bug, *super()._decorator_lines(options)]
 
+    @override
     def _scenario_lines(self) -> list[str]:
         return format_source(SourceCall(self.scenario[1], (SourceName("s"),), self.clients), prefix="await ", depth=1)
 

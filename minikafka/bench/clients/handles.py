@@ -5,7 +5,7 @@ import os
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TypeAlias
+from typing import override
 
 from msgspec import DecodeError, json
 
@@ -37,16 +37,19 @@ class LibraryProcess(BenchProcess):
         self._report = report
         self._zero_s = 0.0
 
+    @override
     async def start(self) -> None:
         """Start the process, and send it its task."""
         await super().start()
         self.write_stdin_line(json.encode(self._task))
 
+    @override
     def set_load_start_and_end(self, load_start_s: float, end_s: float) -> None:
         """Send the start and end time of the load to the process."""
         self._zero_s = load_start_s
         self.write_stdin_line(json.encode([load_start_s, min(end_s, sys.float_info.max)]))
 
+    @override
     def request_shutdown(self) -> None:
         """Ask the client to shut down, by setting its end time to now."""
         self.set_load_start_and_end(self._zero_s, asyncio.get_running_loop().time() - self._zero_s)
@@ -101,5 +104,5 @@ class SimulatedClient:
         return self._work is not None and not self._work.done()
 
 
-ClientHandle: TypeAlias = BenchProcess | SimulatedClient
+type ClientHandle = BenchProcess | SimulatedClient
 """One start of a client."""

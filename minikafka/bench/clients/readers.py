@@ -3,7 +3,7 @@
 import asyncio
 import sys
 from collections.abc import Callable, Iterable
-from typing import Any, TypeAlias
+from typing import Any, override
 
 lazy import aiokafka
 lazy import confluent_kafka
@@ -12,9 +12,9 @@ lazy import kafka
 from minikafka.bench.clients.confluent_errors import ConfluentClient
 from minikafka.bench.clients.events import ClientEvent, ClientReady, Revoked, parse_producer_and_record_number
 
-PolledRecords: TypeAlias = list[tuple[int, int, int, int]]
+type PolledRecords = list[tuple[int, int, int, int]]
 """Partition, offset, producer and number of records."""
-_Report: TypeAlias = Callable[[list[ClientEvent]], Any]
+type _Report = Callable[[list[ClientEvent]], Any]
 
 POLL_S = 0.2
 UNANSWERED_MAX = 1_000
@@ -111,12 +111,14 @@ def _flatten_batches(batches: dict[Any, list[Any]]) -> PolledRecords:
 
 
 class _ConfluentReader(GroupReader):
+    @override
     async def start(self) -> None:
         self._consumer = ConfluentClient(
             confluent_kafka.Consumer({**self._config, "on_commit": self._on_commit_response})
         )
         self._consumer.subscribe([self._topic], self._on_assign, self._on_revoke)
 
+    @override
     async def poll(self, max_records: int) -> PolledRecords:
         records: PolledRecords = []
         # `consume` would return records of partitions that were revoked in the same call.
@@ -131,21 +133,26 @@ class _ConfluentReader(GroupReader):
             records.append((message.partition(), offset, producer, number))
         return records
 
+    @override
     def store_offsets(self, positions: dict[int, int]) -> None:
         super().store_offsets(positions)
         is_manual = self._config.get("enable.auto.offset.store") is False
         if is_manual and self._config["enable.auto.commit"] and (taken := self._pop_offsets_of_assigned_partitions()):
             self._consumer.store_offsets(offsets=self._to_client_offsets(taken))
 
+    @override
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         return [confluent_kafka.TopicPartition(self._topic, *position) for position in positions.items()]
 
+    @override
     async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         self._consumer.commit(offsets=offsets, asynchronous=not synchronous)
 
+    @override
     def _group_metadata(self) -> Any:
         return self._consumer.consumer_group_metadata()
 
+    @override
     def _generation_id(self) -> int | None:
         # librdkafka has no accessor in Python, but its serialized form begins with the generation.
         _, is_known, rest = self._group_metadata().partition(b"CGMDv2:")
@@ -153,46 +160,56 @@ class _ConfluentReader(GroupReader):
 
 
 class _KafkaPythonReader(GroupReader):
+    @override
     async def start(self) -> None:
         self._consumer = kafka.KafkaConsumer(**self._config)
         self._subscribe(kafka.ConsumerRebalanceListener)
 
+    @override
     async def poll(self, max_records: int) -> PolledRecords:
         return _flatten_batches(self._consumer.poll(timeout_ms=POLL_S * 1000, max_records=max_records))
 
+    @override
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         return {
             kafka.TopicPartition(self._topic, number): kafka.OffsetAndMetadata(offset, "", -1)
             for number, offset in positions.items()
         }
 
+    @override
     async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         if synchronous:
             self._consumer.commit(offsets)
         else:
             self._consumer.commit_async(offsets, self._on_commit_response)
 
+    @override
     def _group_metadata(self) -> Any:
         return getattr(self._consumer, "group_metadata", lambda: self._config["group_id"])()
 
+    @override
     def _generation_id(self) -> int | None:
         return getattr(self._group_metadata(), "generation_id", None)  # since kafka-python 3
 
 
 class _AiokafkaReader(GroupReader):
+    @override
     async def start(self) -> None:
         self._consumer = aiokafka.AIOKafkaConsumer(**self._config)
         self._commits: dict[asyncio.Task[None], None] = {}
         self._subscribe(aiokafka.ConsumerRebalanceListener)
         await self._consumer.start()
 
+    @override
     async def poll(self, max_records: int) -> PolledRecords:
         await asyncio.sleep(0)  # `getmany` does not yield while it has records
         return _flatten_batches(await self._consumer.getmany(timeout_ms=POLL_S * 1000, max_records=max_records))
 
+    @override
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         return {aiokafka.TopicPartition(self._topic, number): at for number, at in positions.items()}
 
+    @override
     async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         if synchronous:
             await self._consumer.commit(offsets)
@@ -207,13 +224,16 @@ class _AiokafkaReader(GroupReader):
         if not task.cancelled():
             task.exception()  # as with Java's commitAsync, a failure changes nothing
 
+    @override
     def _group_metadata(self) -> Any:
         return self._config["group_id"]
 
+    @override
     def _generation_id(self) -> int | None:
         # aiokafka has no public accessor.
         return getattr(getattr(self._consumer, "_coordinator", None), "generation", None)
 
+    @override
     async def close(self) -> None:
         await asyncio.gather(*self._commits, return_exceptions=True)
         await self._consumer.stop()

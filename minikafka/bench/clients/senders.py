@@ -5,7 +5,7 @@ import inspect
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any, override
 
 lazy import aiokafka
 lazy import aiokafka.partitioner
@@ -18,13 +18,13 @@ from minikafka.bench.clients.events import COMMITTING, QUEUEING
 from minikafka.bench.clients.wait_meter import WatchedCall
 from minikafka.bench.experiment import ClientPlan
 
-DeliveryCallback: TypeAlias = Callable[[int, int, int | None, object], None]
+type DeliveryCallback = Callable[[int, int, int | None, object], None]
 """Gets partition, number, offset and error of each record. Any thread may call it."""
 ANY_PARTITION = -1
 """Leaves the choice to the library. A record that fails may keep this as its partition."""
-WaitCallback: TypeAlias = Callable[[str, float, str], None]
+type WaitCallback = Callable[[str, float, str], None]
 """Gets the activity, the length and the limit of a wait of `send` that has just ended."""
-_Headers: TypeAlias = list[tuple[str, bytes]] | None
+type _Headers = list[tuple[str, bytes]] | None
 
 
 class RecordSender:
@@ -71,6 +71,7 @@ class RecordSender:
 
 
 class _ConfluentSender(RecordSender):
+    @override
     async def start(self) -> None:
         self._producer = ConfluentClient(
             confluent_kafka.Producer({**self._config, "on_delivery": self._on_delivery_report})
@@ -84,6 +85,7 @@ class _ConfluentSender(RecordSender):
         partition = ANY_PARTITION if message.partition() is None else message.partition()
         self._on_delivery(partition, record_number, message.offset(), error and error.str())
 
+    @override
     async def send(
         self, partition: int, record_number: int, key: bytes | None, value: bytes, headers: _Headers = None
     ) -> None:
@@ -104,20 +106,24 @@ class _ConfluentSender(RecordSender):
                 self._on_delivery(partition, record_number, None, error)
             return
 
+    @override
     async def wait_for_deliveries(self, seconds: float) -> None:
         self._producer.poll(seconds)
 
+    @override
     async def close(self) -> None:
         self._producer.purge(blocking=False)
 
 
 class _KafkaPythonSender(RecordSender):
+    @override
     async def start(self) -> None:
         self._producer = kafka.KafkaProducer(**self._config)
         self._producer.partitions_for(self._topic)
         if is_transactional(self._plan):
             self._producer.init_transactions()
 
+    @override
     async def send(
         self, partition: int, record_number: int, key: bytes | None, value: bytes, headers: _Headers = None
     ) -> None:
@@ -132,17 +138,20 @@ class _KafkaPythonSender(RecordSender):
         future.add_errback(partial(self._on_delivery, partition, record_number, None))
         return None
 
+    @override
     async def close(self) -> None:
         self._producer.close(timeout=1)
 
 
 class _AiokafkaSender(RecordSender):
+    @override
     async def start(self) -> None:
         self._default_partitioner = aiokafka.partitioner.DefaultPartitioner()
         self._producer = aiokafka.AIOKafkaProducer(**self._config | {"partitioner": self._choose_partition})
         await self._producer.start()
         await self._producer.partitions_for(self._topic)
 
+    @override
     async def send(
         self, partition: int, record_number: int, key: bytes | None, value: bytes, headers: _Headers = None
     ) -> None:
@@ -178,6 +187,7 @@ class _AiokafkaSender(RecordSender):
         result = None if error else future.result()
         self._on_delivery(partition, record_number, None if result is None else result.offset, error)
 
+    @override
     async def close(self) -> None:
         with suppress(Exception):
             await asyncio.wait_for(self._producer.stop(), 1)
@@ -208,6 +218,7 @@ class BatchWriter(RecordSender):
         self._outcomes: list[tuple[int, int, int | None, object]] = []
         self._error: object = None
 
+    @override
     async def start(self) -> None:
         """Start a client, whose late outcomes cannot be taken for those of its successor."""
         outcomes = self._outcomes = []
@@ -217,6 +228,7 @@ class BatchWriter(RecordSender):
         self._producer.on_wait = self.on_wait
         await self._producer.start()
 
+    @override
     async def send(
         self, partition: int, record_number: int, key: bytes | None, value: bytes, headers: _Headers = None
     ) -> None:
@@ -237,6 +249,7 @@ class BatchWriter(RecordSender):
             await self.commit_batch()
             self.on_wait(COMMITTING, self._time() - from_s, "")
 
+    @override
     async def commit_batch(self, offsets: Sequence[object] = ()) -> object:
         """Wait for the batch, and commit its transaction together with a consumer's offsets."""
         batch = self._batch
@@ -263,6 +276,7 @@ class BatchWriter(RecordSender):
             await self.close()
         return error
 
+    @override
     async def close(self) -> None:
         """Close the client."""
         sender = self._producer

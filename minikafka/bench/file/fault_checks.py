@@ -182,7 +182,7 @@ class _FaultChecker:
         group = text.removeprefix("each of ").strip()
         self._check_client_group_or_topic_exists("client" if group == text else "group", group, path)
         plans = [plan for plan in self._experiment.consumers if plan.group == group != text]
-        return [name for plan in plans for name in initial_member_client_ids(plan)] or [text]
+        return [*initial_member_client_ids(plan) for plan in plans] or [text]
 
     def _check_request_fault(self, step: FaultStep, path: KeyPath) -> None:
         given = step.arguments

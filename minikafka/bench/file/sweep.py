@@ -6,7 +6,7 @@ from contextlib import contextmanager, suppress
 from copy import deepcopy
 from itertools import product
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -34,7 +34,7 @@ ROWS_MAX = 1_000
 RUNS_MAX = 5_000
 """The limit for the runs of all rows together."""
 _LISTS = ("producers", "consumers", "faults")
-_Origin: TypeAlias = KeyPath | str
+type _Origin = KeyPath | str
 """Where a value comes from: a key of the file, or an option."""
 
 

@@ -5,7 +5,7 @@ import tomllib
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, TypeAlias
+from typing import Any
 
 import msgspec
 from msgspec import inspect, structs
@@ -15,7 +15,7 @@ from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import format_list
 
-KeyPath: TypeAlias = tuple[str | int, ...]
+type KeyPath = tuple[str | int, ...]
 """The keys of tables and the indexes of arrays that lead to a value."""
 
 _LISTED_MAX = 30

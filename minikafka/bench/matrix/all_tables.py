@@ -55,7 +55,7 @@ def select_matrix_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -
     for name in columns:
         if name not in faults:
             raise ValueError(f"there is no fault {name!r}: choose from {', '.join(faults)}")
-    chosen = [row for table in TABLES for row in table.rows]
+    chosen = [*table.rows for table in TABLES]
     for text in rows:
         if not any(_row_matches(row, text) for row in chosen):
             raise ValueError(f"no row has {text!r}: {_unmatched_row_hint(text)}")

@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, override
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka import TopicPartition as ClientPartition
@@ -54,6 +54,7 @@ class BillingScenario(CellRun):
         self.last_step_s = 0.0
         self.tasks: list[asyncio.Task[Any]] = []
 
+    @override
     async def run(self, fault: Column) -> None:
         """Let the application work through the orders; each must have one invoice."""
         logging.getLogger("aiokafka").setLevel(logging.CRITICAL)  # it logs each fault

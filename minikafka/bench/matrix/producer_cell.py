@@ -2,6 +2,7 @@
 
 import asyncio
 from random import Random
+from typing import override
 
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
 from minikafka.bench.matrix.table import LETTERS, CellRun, Column, Row, parse_order_number
@@ -51,6 +52,7 @@ class ProducerRun(CellRun):
         self._burst = asyncio.Event()
         self._burst_s = 0.0  # how long the last burst took
 
+    @override
     async def run(self, fault: Column) -> None:
         """Write records while the fault happens, and compare the results with the log."""
         simulation = self.simulation

@@ -3,7 +3,7 @@
 import asyncio
 from collections import Counter
 from contextlib import suppress
-from typing import cast
+from typing import cast, override
 
 from minikafka.bench.matrix.table import CellRun, Column, MatrixTable, Row
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
@@ -40,6 +40,7 @@ class BankTransferScenario(CellRun):
         super().__init__(simulation, row, APPLICATION)
         self.decisions: dict[str, bool | None] = {}
 
+    @override
     async def run(self, fault: Column) -> None:
         """Compare the records that a consumer gets with the decisions of the application."""
         simulation = self.simulation

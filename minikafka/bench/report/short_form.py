@@ -211,4 +211,4 @@ def name_rows(settings: Sequence[Mapping[str, str]], rows: Sequence[int]) -> lis
     if divider is None:  # other rows have the same settings, for example because a password is masked
         return [f"row {row + 1}" for row in rows]
     parts = ([row for row in rows if settings[row][divider] == value] for value in values[divider])
-    return [label for part in parts for label in name_rows(settings, part)]
+    return [*name_rows(settings, part) for part in parts]

@@ -185,7 +185,7 @@ class Timeline:
         self._has_probes = not is_brief and width > NARROW
         self._harms = list(dict.fromkeys((h.kind, h.group) for row in rows for h in row.harms))
         # The partitions whose leader changed come first, if there is no room for all.
-        changes = [] if is_brief else [change for row in rows for change in row.roles]
+        changes = [] if is_brief else [*row.roles for row in rows]
         lanes = dict.fromkeys(change.of for change in sorted(changes, key=lambda change: not change.at_s))
         self._leader_lane_names = sorted(
             list(lanes)[:_LEADER_LANES_MAX], key=lambda of: (of == "controller", len(of), of)

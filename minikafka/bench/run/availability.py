@@ -116,7 +116,7 @@ class Availability:
         return -math.inf
 
     def _replicas_of(self, partition: TopicPartition) -> list[int]:
-        return sorted({broker for each in self.observations.roles_of(partition) for broker in each.isr})
+        return sorted({*each.isr for each in self.observations.roles_of(partition)})
 
     def _controller_at(self, at_s: float) -> int | None:
         return next((change.leader for change in reversed(self._controllers) if change.at_s <= at_s), None)

@@ -275,10 +275,10 @@ class Observations:
             if self._has_unclean_request(partition):
                 return "Wait for a replica that has all records, instead of requesting an unclean election.", {}
             settings |= {UNCLEAN: "false"} if self._has_unclean_config(partition) else {}
-            replicas = {broker for role in self._roles[partition] for broker in role.isr}
+            replicas = {*role.isr for role in self._roles[partition]}
             crashes = [each for each in self.history.faults if replicas & {*each.effect.kills, *each.effect.wipes}]
             # Kafka's guarantee holds for fewer unclean shutdowns than the minimum (KIP-966).
-            needed = 1 + len({broker for crash in crashes for broker in crash.span.brokers})
+            needed = 1 + len({*crash.span.brokers for crash in crashes})
             if any(crash.span.drops_data for crash in crashes):
                 if needed > self._replica_count(partition):
                     cure = "Every replica crashed. Keep more replicas than can fail together."

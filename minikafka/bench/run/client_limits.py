@@ -6,7 +6,6 @@ settings would not help then, so such waits do not count.
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
-from typing import TypeAlias
 
 from minikafka.bench.clients.client_configs import acks_of
 from minikafka.bench.clients.events import COMMITTING, QUEUEING, BusyClient
@@ -23,7 +22,7 @@ _WAITED_MIN_S = 1.0
 _SHARE_MIN = 0.5
 """A limit is named if a client waited for it during this part of the time in which it was behind."""
 
-_Span: TypeAlias = tuple[float, float]
+type _Span = tuple[float, float]
 
 
 class ClientLimits:

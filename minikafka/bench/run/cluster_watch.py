@@ -100,7 +100,7 @@ class ClusterMonitor:
     @property
     def dedicated_controllers(self) -> list[int]:
         """The nodes that have been voters, but no brokers."""
-        return sorted({voter for _, voters in self.voter_changes for voter in voters} - self.brokers.keys())
+        return sorted({*voters for _, voters in self.voter_changes} - self.brokers.keys())
 
     @property
     def node_ids(self) -> list[int]:

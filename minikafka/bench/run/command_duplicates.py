@@ -89,7 +89,7 @@ class CommandDuplicates:
         copies = [self._count_copies(brokers, topic, records[topic], writes[topic]) for topic in topics]
         doubt = next((each for each in copies if each.doubt), CommandCount([]))
         return {
-            "duplicated": doubt._replace(causes=[cause for each in copies for cause in each.causes]),
+            "duplicated": doubt._replace(causes=[*each.causes for each in copies]),
             "reordered": self._count_overtaken(brokers, records, writes),
         }
 

@@ -66,7 +66,7 @@ class CoordinatorWatch:
             await self._monitor.poll_also(self._poll, _ROUND_S)
 
     def _keys(self) -> list[CoordinatorKey]:
-        return [key for client in self._load.clients.values() for key in coordinator_keys_of(client)]
+        return [*coordinator_keys_of(client) for client in self._load.clients.values()]
 
     async def _poll(self, client: RemoteCluster, broker: int) -> None:
         keys = self._keys()

@@ -121,7 +121,7 @@ class Failovers:
         now_s = round(monitor.now_s(), 3)
         self._adopt_unexpected_elections(now_s)
         links = monitor.links
-        expected = {partition for each in self._pending if each.is_certain for partition in each.led}
+        expected = {*each.led for each in self._pending if each.is_certain}
         for failover in list(self._pending):
             span = failover.injected.span
             ended_s = failover.injected.ended_s

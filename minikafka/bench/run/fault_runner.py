@@ -257,7 +257,7 @@ class FaultRunner:
             await self._await_shielded_from_cancellation(
                 *(self._repair_fault(injection, is_shown=True) for injection in injections)
             )
-            struck = sorted({broker for injection in injections for broker in _brokers_to_await(injection)})
+            struck = sorted({*_brokers_to_await(injection) for injection in injections})
             if (name := first.span.client) is not None:
                 await self._wait_until(lambda: self._load.clients[name].is_ready, TIMEOUT_S)
             elif struck and not watch.struck:
@@ -353,8 +353,8 @@ class FaultRunner:
 
     def _update_faulty_brokers(self) -> None:
         down = [injection for injection in self._active if injection.effect.exits]
-        self._monitor.struck = {broker for injection in self._active for broker in injection.struck}
-        self._monitor.down = {broker for injection in down for broker in injection.struck}
+        self._monitor.struck = {*injection.struck for injection in self._active}
+        self._monitor.down = {*injection.struck for injection in down}
         self._monitor.links = self.history.now()
         self._monitor.has_faults = bool(self._active)
 

@@ -10,7 +10,7 @@ from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.bench.clients.events import AckedRun, FailedWork, ProcessedRun
 from minikafka.bench.clients.schedule import SendSchedule
@@ -21,7 +21,7 @@ from minikafka.bench.run.time_series import LatencyHistogram, TimeSeries, latenc
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.number_ranges import NumberRanges
 
-StreamKey: TypeAlias = tuple[int, TopicPartition]
+type StreamKey = tuple[int, TopicPartition]
 """The index of a producer, and a partition."""
 
 STALLS_MAX = 20

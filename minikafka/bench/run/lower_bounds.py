@@ -73,7 +73,7 @@ class LowerBounds:
         streams = self._ledger.streams_of(index)
         if self._is_paused([stream.last_pauses for stream in streams], [plan]):
             self.paused.add(index)
-        backlogs = [backlog for stream in streams for backlog in find_backlogs(stream)]
+        backlogs = [*find_backlogs(stream) for stream in streams]
         recent_s = self._end_s - _RECENT_S
         seen_s = max((each.latency_s for each in backlogs if each.to_s <= recent_s), default=0.0)
         if any(each.to_s > recent_s and self._is_new(each.from_s, each.latency_s, seen_s) for each in backlogs):

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from itertools import pairwise
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
@@ -121,6 +121,7 @@ class _Phase(NamedTuple):
     state: str = ""
     faults: str = ""
 
+    @override
     def __str__(self) -> str:
         return self.state or (f"{_UNEXPLAINED} (faults in effect: {self.faults})" if self.faults else _UNEXPLAINED)
 

@@ -19,7 +19,6 @@ For a group:
 """
 
 from collections.abc import Iterator
-from typing import TypeAlias
 
 from minikafka.bench.clients.events import OTHERS
 from minikafka.bench.clients.schedule import SendSchedule
@@ -28,7 +27,7 @@ from minikafka.bench.run.ledger import Ledger, StreamKey
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.number_ranges import NumberRanges
 
-RecordNumbersByState: TypeAlias = dict[str, NumberRanges]
+type RecordNumbersByState = dict[str, NumberRanges]
 """The numbers of one stream's records, by their state."""
 
 

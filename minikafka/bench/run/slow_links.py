@@ -29,16 +29,15 @@ def describe_slow_links(
             routes = (
                 Route(plan.name, key[1], needs_isr=acks_of(plan) == -1) for key in ledger.streams if key[0] == index
             )
-            texts = [text for route in routes for text in slow_links_on(route, plan.start, plan.stop or row.seconds)]
+            texts = [*slow_links_on(route, plan.start, plan.stop or row.seconds) for route in routes]
             if texts:
                 has_paused = any(stall.producer == plan.name for stall in row.stalls)
                 yield _describe(f"The writes of {plan.name}", texts, has_paused=has_paused)
     for name, account in ledger.groups.items():
         texts = [
-            text
+            *slow_links_on(Route(tenure.member, partition), tenure.from_s, tenure.to_s)
             for partition in ledger.ends
             for tenure in account.owners.tenures_of(partition)
-            for text in slow_links_on(Route(tenure.member, partition), tenure.from_s, tenure.to_s)
         ]
         if texts:
             has_paused = any(stall.group == name for stall in row.stalls)

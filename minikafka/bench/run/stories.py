@@ -274,7 +274,7 @@ def _describe_writes(
 def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[Explanation]:
     for index, plan in enumerate(experiment.producers):
         streams = (stream for (of, _), stream in ledger.streams.items() if of == index)
-        if backlogs := [backlog for stream in streams for backlog in find_backlogs(stream)]:
+        if backlogs := [*find_backlogs(stream) for stream in streams]:
             worst = max(backlogs, key=lambda backlog: backlog.latency_s)
             yield Explanation(
                 "delay",

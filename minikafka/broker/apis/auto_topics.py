@@ -4,7 +4,6 @@ Counterpart: kafka.server.DefaultAutoTopicCreationManager. KIP-361, KIP-590.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from types import MappingProxyType
 
 from minikafka.broker.apis.dispatch import is_for_own_controller
 from minikafka.broker.apis.k19_create_topics import handle_create_topics
@@ -20,7 +19,7 @@ from minikafka.core.wire.versions import SERVED, ApiKey
 
 # Kafka's own topics: the prefix of the broker configs for each, and its fixed configs. See
 # GroupCoordinatorConfig, TransactionLogConfig and ShareCoordinatorConfig.
-_INTERNAL: Mapping[str, tuple[str, Mapping[str, str]]] = MappingProxyType(
+_INTERNAL: Mapping[str, tuple[str, Mapping[str, str]]] = frozendict(
     {
         OFFSETS_TOPIC: ("offsets.topic", {"cleanup.policy": "compact", "compression.type": "producer"}),
         TRANSACTIONS_TOPIC: (

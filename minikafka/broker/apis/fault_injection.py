@@ -251,7 +251,7 @@ class FaultInjector:
         request = faulty.request
         if key == ApiKey.FETCH:
             return replace_fields(request, max_wait_ms=0), True
-        gone = {part for error, parts in failing if not error.rule.after and not error.open_ended for part in parts}
+        gone = {*parts for error, parts in failing if not error.rule.after and not error.open_ended}
         if not gone or (key == ApiKey.METADATA and faulty.context.api_version == 0):
             # Version 0 of Metadata returns all topics if the request names none.
             return request, True

@@ -22,7 +22,7 @@ Versions
 """
 
 from collections.abc import Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -80,7 +80,7 @@ _EVENT_REASONS: dict[int, ProducerReason] = {
 # The only client id that may write to internal topics (AdminUtils).
 _ADMIN = "__admin_client"
 
-_Answer: TypeAlias = ProduceResponse | Deferred[ProduceResponse] | Deferred[ProduceResponse | None] | None
+type _Answer = ProduceResponse | Deferred[ProduceResponse] | Deferred[ProduceResponse | None] | None
 """The value is None if the client wants no response."""
 
 

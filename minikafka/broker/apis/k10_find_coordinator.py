@@ -18,7 +18,6 @@ Versions
 
 import re
 from collections.abc import Sequence
-from types import MappingProxyType
 from typing import Any
 
 from minikafka.broker.apis.auto_topics import create_missing_topics
@@ -36,7 +35,7 @@ lazy from minikafka.core.wire.request_types import FindCoordinatorRequest
 _GROUP = 0
 _TRANSACTION = 1
 _SHARE = 2
-_RESOURCE_TYPES = MappingProxyType({_GROUP: ResourceType.GROUP, _TRANSACTION: ResourceType.TRANSACTIONAL_ID})
+_RESOURCE_TYPES = frozendict({_GROUP: ResourceType.GROUP, _TRANSACTION: ResourceType.TRANSACTIONAL_ID})
 _SHARES_FROM = 6
 # group:topic id:partition, the id in Kafka's base64 of 22 characters (KIP-932).
 _SHARE_KEY = re.compile(r".*\S.*:[A-Za-z0-9_-]{22}:[0-9]{1,10}", re.DOTALL)

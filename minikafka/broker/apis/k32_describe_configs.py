@@ -19,7 +19,6 @@ Not done
 
 from collections.abc import Callable, Collection, Iterable
 from functools import cache, partial
-from typing import TypeAlias
 
 from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.apis.registry import api_handler
@@ -56,7 +55,7 @@ _EMPTY_NAME = {
     CLIENT_METRICS_RESOURCE: "Client metrics subscription name must not be empty",
     GROUP_RESOURCE: "Group name must not be empty",
 }
-_FieldsOf: TypeAlias = Callable[[ConfigEntry], Shape]
+type _FieldsOf = Callable[[ConfigEntry], Shape]
 _KINDS = (TOPIC_RESOURCE, BROKER_RESOURCE, *_EMPTY_NAME)
 
 

@@ -37,11 +37,10 @@ def handle_list_transactions(request: ListTransactionsRequest, context: RequestC
     matches = _compile_id_pattern(pattern) if pattern else None
     timestamp_ms = context.broker.clock.wall_ms()
     listed = [
-        transaction
-        for coordinator in context.broker.transactions.all_runners()
-        for transaction in coordinator.run_read_operation(
+        *coordinator.run_read_operation(
             lambda machine: machine.list_transactions(request.producer_id_filters, states, duration_ms, timestamp_ms)
         )
+        for coordinator in context.broker.transactions.all_runners()
     ]
     return {
         "error_code": ErrorCode.NONE,

@@ -8,8 +8,6 @@ Versions
     0   share groups (KIP-932)
 """
 
-from types import MappingProxyType
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
 from minikafka.broker.context import RequestContext
@@ -19,7 +17,7 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 lazy from minikafka.core.wire.request_types import ReadShareGroupStateRequest
 
-_BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
+_BLANK = frozendict({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
 
 
 @api_handler(ApiKey.READ_SHARE_GROUP_STATE, on_error=error_response_builder(_BLANK))

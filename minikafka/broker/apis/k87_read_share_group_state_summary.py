@@ -10,8 +10,6 @@ Versions
     1   how many records are finished (KIP-1226)
 """
 
-from types import MappingProxyType
-
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import error_response_builder, handle_share_state_request
 from minikafka.broker.context import RequestContext
@@ -20,7 +18,7 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 lazy from minikafka.core.wire.request_types import ReadShareGroupStateSummaryRequest
 
-_BLANK = MappingProxyType({"state_epoch": 0, "leader_epoch": 0, "start_offset": 0, "delivery_complete_count": -1})
+_BLANK = frozendict({"state_epoch": 0, "leader_epoch": 0, "start_offset": 0, "delivery_complete_count": -1})
 
 
 @api_handler(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=error_response_builder(_BLANK))

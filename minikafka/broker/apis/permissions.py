@@ -4,14 +4,13 @@ Counterpart: org.apache.kafka.server.AuthHelper.
 """
 
 from collections.abc import Collection, Iterable
-from types import MappingProxyType
 
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image_parts import GROUP_RESOURCE, TOPIC_RESOURCE
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType, authorization_failed_error
 
-_CONFIG_OWNERS = MappingProxyType({TOPIC_RESOURCE: ResourceType.TOPIC, GROUP_RESOURCE: ResourceType.GROUP})
+_CONFIG_OWNERS = frozendict({TOPIC_RESOURCE: ResourceType.TOPIC, GROUP_RESOURCE: ResourceType.GROUP})
 NOT_ASKED = -(1 << 31)
 """The value of authorized operations if the client did not request them (KIP-430)."""
 

@@ -10,7 +10,7 @@ of a share group that exceeds its quota gets the records nevertheless.
 """
 
 from collections.abc import Callable, Sequence
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.apis.dispatch import Dispatcher, to_response_object
 from minikafka.broker.apis.registry import Registration
@@ -61,6 +61,7 @@ class _ThrottledResponseSlot(ResponseSlot):
         self._call_later = pause
         self._mutes = False
 
+    @override
     def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response; unmute the connection, now or later."""
         self.done = True
@@ -78,6 +79,7 @@ class _ThrottledResponseSlot(ResponseSlot):
             self._mutes = True
             self.connection.mute()
 
+    @override
     def close_instead_of_responding(self, reason: str = "") -> None:
         """Close the connection instead of responding, after the responses to earlier requests."""
         self._slot.close_instead_of_responding(reason)
@@ -98,6 +100,7 @@ class QuotaDispatcher(Dispatcher):
         self._quotas = broker.quotas
         self._time_s = time_s
 
+    @override
     def on_frame(
         self,
         frame: memoryview,
@@ -132,6 +135,7 @@ class QuotaDispatcher(Dispatcher):
         deadline_ms = self._broker.clock.monotonic_ms() + delay_ms
         self._broker.purgatory.watch(Alarm(deadline_ms, action), (), deadline_ms)
 
+    @override
     def _run_handler(self, registration: Registration, request: Any, context: RequestContext) -> Any:
         """Run a handler; a consumer gets at most what its quota allows at once."""
         context.quotas = self._quotas
@@ -142,6 +146,7 @@ class QuotaDispatcher(Dispatcher):
                 request = replace_fields(request, max_bytes=int(burst))
         return super()._run_handler(registration, request, context)
 
+    @override
     def _send_response(
         self, header: RequestHeader, request: Any, value: Any, slot: ResponseSlot, client_frame: memoryview | None
     ) -> None:
@@ -153,6 +158,7 @@ class QuotaDispatcher(Dispatcher):
                 value = self._empty_throttled_fetch_response(request, value)
         super()._send_response(header, request, value, slot, client_frame)
 
+    @override
     def _write_response(
         self,
         header: RequestHeader,

@@ -1,7 +1,6 @@
 """Helpers for the APIs of the share coordinator. KIP-932."""
 
 from collections.abc import Callable, Sequence
-from types import MappingProxyType
 from typing import Protocol
 from uuid import UUID
 
@@ -69,7 +68,7 @@ async def handle_share_state_request[P: _Partition, T](
     context: RequestContext,
     decide: Decide[P, T],
     build_fields: Callable[[T], Shape] = lambda _: {},
-    default_fields: Shape = MappingProxyType({}),
+    default_fields: Shape = frozendict(),
 ) -> Shape:
     """Require CLUSTER_ACTION, and return the response; `build_fields` builds the fields of each success.
 

@@ -31,7 +31,7 @@ class ClaimTable:
     def on_assigned(self, consumer: Consumer, partitions: Iterable[TopicPartition], now_ms: int) -> None:
         """Replace the claims of a member, and those of the partitions' former owners."""
         assigned = {each: self._renewed_claim(consumer, each, now_ms) for each in partitions}
-        formers = [other for each in assigned for other in self._of_group(consumer.group, each)]
+        formers = [*self._of_group(consumer.group, each) for each in assigned]
         for former in (*formers, *self._claims_of.get(consumer, {}).values()):
             former.revoked_ms = min(former.revoked_ms, now_ms)
         for claim in assigned.values():
@@ -128,7 +128,7 @@ class ClaimTable:
 
     def latest_readings(self, group: str, partition: TopicPartition) -> list[Reading]:
         """Return the readings that have served a group last."""
-        return [each for claim in self._of_group(group, partition)[-1:] for each in claim.latest_readings()]
+        return [*claim.latest_readings() for claim in self._of_group(group, partition)[-1:]]
 
     @staticmethod
     def _may_ask_for(claim: Claim, connection: ClientConnection) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from minikafka.broker.clients.record_sets import RANGES_MAX, RecordSet
 from minikafka.broker.net.connection import Connection
@@ -21,11 +21,11 @@ NAMES_MAX = 10_000
 _RUNS_MAX = 100
 _READERS_MAX = 1_000
 
-MemberKey: TypeAlias = tuple[str, str]
+type MemberKey = tuple[str, str]
 """A group id and a member id."""
-FetchKey: TypeAlias = tuple[Any, int]
+type FetchKey = tuple[Any, int]
 """The name or the id of a topic, and the number of a partition."""
-LogEdge: TypeAlias = Literal["earliest", "latest"]
+type LogEdge = Literal["earliest", "latest"]
 
 
 class Run(NamedTuple):

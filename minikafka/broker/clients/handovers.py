@@ -6,7 +6,7 @@ the former member has dropped out, the offset has gone back, or the commit may b
 
 from dataclasses import dataclass
 from math import inf
-from typing import Literal, NamedTuple, Protocol, TypeAlias
+from typing import Literal, NamedTuple, Protocol
 
 from minikafka.core.base.ids import Offset
 
@@ -15,7 +15,7 @@ HANDOVERS_MAX = 16
 _CLOSING_MS = 500
 """A consumer that is closed disconnects within this time after it has left its group."""
 
-Departure: TypeAlias = Literal["left", "killed", "silent", "unreachable", "late"]
+type Departure = Literal["left", "killed", "silent", "unreachable", "late"]
 """It has left; or its session has expired while it was gone, connected or cut off; or it has missed a rebalance."""
 
 

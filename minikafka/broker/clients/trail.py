@@ -7,7 +7,7 @@ from collections import deque
 from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
 from math import inf
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading, Seat
@@ -16,8 +16,8 @@ from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
 from minikafka.broker.clients.stints import Stints
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 
-DeletionReason: TypeAlias = Literal["retention", "delete-records"]
-SkipReason: TypeAlias = Literal[
+type DeletionReason = Literal["retention", "delete-records"]
+type SkipReason = Literal[
     "latest", "new-partition", "expired", "out-of-range", "recreated", "reset", "seek", "beyond-end"
 ]
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple
 
 from minikafka.broker.clients.write import Write
 from minikafka.core.base.ids import Offset, TopicPartition
@@ -25,7 +25,7 @@ SLOW_MS = 1_000
 _RESUMING_MS = 100
 """A broker reads the requests that have waited during a pause within this time."""
 
-Trouble: TypeAlias = Literal["unacknowledged", "slow-response"]
+type Trouble = Literal["unacknowledged", "slow-response"]
 
 
 class SavedWrites(NamedTuple):

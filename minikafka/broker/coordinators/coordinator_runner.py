@@ -15,7 +15,7 @@ Rules of this file
 
 from collections import deque
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple, Protocol, override
 
 from msgspec.structs import replace
 
@@ -117,9 +117,11 @@ class _UncommittedWrite(DelayedOperation):
         else:
             self._answer.set_exception(KafkaError(error))
 
+    @override
     def try_complete(self) -> bool:
         return False
 
+    @override
     def expire(self) -> None:
         self.done = False
         self.complete(append_error_to_coordinator_error(ErrorCode.REQUEST_TIMED_OUT))
@@ -219,7 +221,7 @@ class CoordinatorRunner[C: CoordinatorMachine](Watcher):
 
     def uncommitted_records(self) -> list[Any]:
         """Return the records that the machine has replayed, and that are not committed yet."""
-        return [record for write in self._waiting for record in write.records]
+        return [*write.records for write in self._waiting]
 
     @property
     def has_uncommitted_past(self) -> bool:
@@ -246,6 +248,7 @@ class CoordinatorRunner[C: CoordinatorMachine](Watcher):
 
     # --- the log -----------------------------------------------------------------------------
 
+    @override
     def on_condition_changed(self, condition: Condition) -> None:
         """Continue after the high watermark has moved or the role has changed."""
         high_watermark = self.partition.log.high_watermark

@@ -5,7 +5,7 @@ KIP-1101.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import cast
+from typing import cast, override
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.coordinators.group_observer import GroupObserver
@@ -156,6 +156,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         self.connected = ConnectedMembers()
         self.internal_topics = InternalTopicRequests()
 
+    @override
     def _create_runner(self, partition: Partition, leader_epoch: int) -> GroupCoordinatorRunner:
         services = self._services
         index = partition.topic_partition.partition
@@ -186,10 +187,12 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
                 coordinator.commit(records)
         return coordinator
 
+    @override
     def runner_for(self, key: str) -> GroupCoordinatorRunner:
         """Return the runner of a group; raise KafkaError NOT_COORDINATOR if it is not here."""
         return cast("GroupCoordinatorRunner", super().runner_for(key))
 
+    @override
     def all_runners(self) -> Sequence[GroupCoordinatorRunner]:
         """Return all runners, ordered by partition."""
         return cast("Sequence[GroupCoordinatorRunner]", super().all_runners())

@@ -5,7 +5,7 @@ Counterpart: the CoordinatorRuntime of GroupCoordinatorService. KIP-848.
 
 from collections.abc import Container
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from msgspec.structs import replace
 
@@ -108,6 +108,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
 
         coordinator.on_command = evict_if_new_member
 
+    @override
     def _on_state_change(self, decision: Decision[Any] | None, answer: Deferred[Any] | None) -> None:
         for record in decision.records if decision is not None else ():
             if not isinstance(record, OffsetRecord):
@@ -118,6 +119,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         if self._observer is not None:
             self._observer.on_group_state_changed(self, decision, answer)
 
+    @override
     def _load_state_from_log(self) -> None:
         super()._load_state_from_log()
         self._replicas.events.leaders.on_offsets_loaded(self.partition, self.coordinator.written_offsets)
@@ -131,6 +133,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         if image is not None and offsets:
             self._replicas.clients.on_loaded(offsets, image)
 
+    @override
     def _decode_batch(self, batch: Batch) -> list[GroupRecord]:
         return decode_group_batch(batch)
 

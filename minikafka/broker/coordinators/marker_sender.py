@@ -7,7 +7,7 @@ KIP-98.
 """
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
 from minikafka.broker.net.channel import ChannelClosed
@@ -40,10 +40,12 @@ class _NextWakeUp(DelayedOperation):
         super().__init__()
         self.answer: Deferred[None] = Deferred()
 
+    @override
     def try_complete(self) -> bool:
         self.answer.set_result(None)
         return True
 
+    @override
     def expire(self) -> None:
         self.answer.set_result(None)
 

@@ -3,6 +3,8 @@
 Counterpart: ShareCoordinatorService. KIP-932.
 """
 
+from typing import override
+
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -25,6 +27,7 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
         self._replicas = replicas
         self._updates = services.config.get_int("share.coordinator.snapshot.update.records.per.snapshot")
 
+    @override
     def _create_runner(self, partition: Partition, leader_epoch: int) -> CoordinatorRunner[ShareCoordinator]:
         services = self._services
         return CoordinatorRunner(

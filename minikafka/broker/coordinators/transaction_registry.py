@@ -8,7 +8,7 @@ Counterpart: ProducerIdManager. KIP-730.
 """
 
 from collections.abc import Callable
-from typing import cast
+from typing import cast, override
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.broker.forwarding import forward_to_controller
@@ -105,6 +105,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         self._on_end_asked = on_end_asked
         self._marker_traffic = Condition(self)
 
+    @override
     def _create_runner(self, partition: Partition, leader_epoch: int) -> TransactionCoordinatorRunner:
         services = self._services
         limits = TransactionLimits.from_config(services.config)

@@ -7,7 +7,7 @@ Counterpart: TransactionStateManager. KIP-98.
 """
 
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
 from minikafka.broker.coordinators.marker_sender import MarkerSender
@@ -61,10 +61,12 @@ class TransactionCoordinatorRunner(CoordinatorRunner[TransactionCoordinator]):
             commit_timeout_ms=services.config.request_timeout_ms,
         )
 
+    @override
     def _visible_end_at_load(self) -> Offset:
         """Return the log end: TransactionStateManager does not look at the high watermark."""
         return self.partition.log.log_end_offset
 
+    @override
     def _on_state_change(self, decision: Decision[Any] | None, answer: Deferred[Any] | None) -> None:
         for owed in self.coordinator.take_pending_markers():
             self._ending[owed.transactional_id] = owed, self._services.clock.monotonic_ms()

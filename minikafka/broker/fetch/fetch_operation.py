@@ -5,7 +5,7 @@ kafka.server.DelayedFetch and FetchContext.
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any
+from typing import Any, override
 
 from msgspec import Struct
 
@@ -100,6 +100,7 @@ class FetchOperation(ParkedFetch):
         self._on_delivery = on_delivery
         self.answer: Deferred[FetchResponse] = Deferred()
 
+    @override
     def try_complete(self) -> bool:
         """Answer if there are enough records."""
         read_results = self._read_partitions(last_try=False)
@@ -133,6 +134,7 @@ class FetchOperation(ParkedFetch):
         )
         return size >= self._request.min_bytes
 
+    @override
     def expire(self) -> None:
         """Answer with the records that are available.
 
@@ -142,6 +144,7 @@ class FetchOperation(ParkedFetch):
         first_of_session = self._full and self._session is not None
         self._respond(self._read_partitions(last_try=not first_of_session))
 
+    @override
     def respond_now(self) -> None:
         """Answer now, because the session has sent its next request.
 

@@ -6,7 +6,7 @@ kafka.server.FetchSession. KIP-227.
 """
 
 from collections.abc import Callable, Iterable
-from typing import TypeAlias
+from typing import TypeAlias, override
 lazy import random
 
 from minikafka.broker.fetch.fetch_targets import FetchTarget
@@ -145,6 +145,7 @@ class FetchSession(Watcher):
         self._replicas.roles_changed.watchers.pop(self, None)
         self.parked = None
 
+    @override
     def on_condition_changed(self, condition: Condition) -> None:
         """Mark a changed target as dirty, and retry the parked request at the end of this turn.
 

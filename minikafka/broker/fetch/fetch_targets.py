@@ -15,7 +15,6 @@ Rules of this file
 
 import math
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from minikafka.broker.partition import Partition
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
@@ -122,7 +121,7 @@ def is_stale_metadata_error(error_code: int) -> bool:
 
 
 # Errors that Kafka finds before it reads a log.
-_UNKNOWN: Mapping[int, int] = MappingProxyType(
+_UNKNOWN: Mapping[int, int] = frozendict(
     {ErrorCode.UNKNOWN_TOPIC_ID: 1, ErrorCode.TOPIC_AUTHORIZATION_FAILED: 2, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: 2}
 )
 

@@ -7,7 +7,7 @@ the request for it, has changed. Clients cannot see a difference.
 """
 
 from collections.abc import Iterable
-from typing import TypeAlias
+from typing import TypeAlias, override
 
 from msgspec import Struct
 
@@ -131,6 +131,7 @@ class IdlePartitionCache(Watcher):
         self._watched[partition.high_watermark_moved] = None
         return idle
 
+    @override
     def on_condition_changed(self, condition: Condition) -> None:
         """Drop the response for a partition whose offsets or role have changed."""
         partition = condition.owner

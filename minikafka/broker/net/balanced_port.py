@@ -4,6 +4,7 @@ No data is copied: the chosen server gets the accepted socket.
 """
 
 from collections.abc import Callable
+from typing import override
 
 from minikafka.broker.net.forks import close_sockets_in_forked_children
 from minikafka.broker.net.listening import BACKLOG, bind_sockets, create_server
@@ -16,6 +17,7 @@ from minikafka.unpatched.sockets import socket
 class _RejectingProtocol(asyncio.Protocol):
     """Closes a connection at once, as a load balancer without a healthy target does."""
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         transport.close()
 

@@ -10,7 +10,7 @@ Counterpart: NetworkClient as brokers use it.
 from collections import deque
 from collections.abc import Callable
 from functools import partial
-from typing import Any, Protocol
+from typing import Any, Protocol, override
 
 from minikafka.broker.net.links import LinkTable
 from minikafka.core.base.clock import Timer, TimeSource
@@ -180,11 +180,13 @@ class MemoryChannel(Channel):
         self._client_id = f"broker-{source}"
         self._peer: InProcessRequestHandler | None = None  # None until a request of this connection arrives
 
+    @override
     def reset_connection(self, reason: str) -> None:
         """Fail all pending requests; later ones use a new connection."""
         self._peer = None
         super().reset_connection(reason)
 
+    @override
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         size = 0
         if self.links.has_bandwidth:

@@ -15,7 +15,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from struct import Struct
-from typing import Any, Protocol, TypeAlias, cast
+from typing import Any, Protocol, cast, override
 
 from minikafka.broker.net.client_link import HELD_BYTES_MAX, ClientLink
 from minikafka.broker.net.descriptors import ensure_spare_descriptors
@@ -28,8 +28,8 @@ from minikafka.system import RESET_ON_CLOSE
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.sockets import socket
 
-Buffer: TypeAlias = bytes | bytearray | memoryview
-OnRefused: TypeAlias = Callable[[str | None, str, memoryview | None], None]
+type Buffer = bytes | bytearray | memoryview
+type OnRefused = Callable[[str | None, str, memoryview | None], None]
 """Gets the client id, the reason and the frame of a connection that the broker closes."""
 
 LENGTH = Struct(">i")
@@ -272,6 +272,7 @@ class Connection(asyncio.BufferedProtocol):
 
     # called by asyncio
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         # The transports of uvloop have the methods of this class, and do not inherit from it.
         self._transport = transport = cast("asyncio.Transport", transport)
@@ -292,6 +293,7 @@ class Connection(asyncio.BufferedProtocol):
         if self.on_made is not None and not self.closed:
             self.on_made(self)
 
+    @override
     def connection_lost(self, exc: Exception | None) -> None:
         self.blackhole_if_idle_too_long()
         self.client_has_left = True
@@ -314,11 +316,13 @@ class Connection(asyncio.BufferedProtocol):
         else:
             self._on_end_arrival()
 
+    @override
     def get_buffer(self, sizehint: int) -> memoryview:
         if self._large is not None:
             return self._large[self._large_filled :]
         return memoryview(self._scratch)[self._filled :]
 
+    @override
     def buffer_updated(self, nbytes: int) -> None:
         if self.idle is not None:
             self.idle.note_activity()
@@ -353,16 +357,19 @@ class Connection(asyncio.BufferedProtocol):
             if self._slots and self._slots[0].done:
                 self._write_ready_responses()
 
+    @override
     def pause_writing(self) -> None:
         self._writing_paused = True
         self._pause_or_resume_reading()
 
+    @override
     def resume_writing(self) -> None:
         self._writing_paused = False
         self._resume_large_write()
         self._pause_or_resume_reading()
         self.schedule_flush()
 
+    @override
     def eof_received(self) -> bool:
         return False
 

@@ -8,12 +8,11 @@ next small piece, and calls `resume_writing` after it has sent the piece.
 import asyncio.selector_events as selector_events
 from collections import deque
 from collections.abc import Sequence
-from typing import TypeAlias
 
 from minikafka.system import write_buffers
 from minikafka.unpatched import asyncio
 
-_Buffer: TypeAlias = bytes | bytearray | memoryview
+type _Buffer = bytes | bytearray | memoryview
 
 # The kernel takes at most 1,024 buffers at once (IOV_MAX).
 _BUFFERS_MAX = 1_000

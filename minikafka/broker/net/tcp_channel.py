@@ -2,7 +2,7 @@
 
 from collections.abc import Awaitable, Callable
 from struct import Struct
-from typing import TypeAlias
+from typing import override
 
 from minikafka.broker.net.channel import Channel, PendingRequest
 from minikafka.broker.net.frame_memory import allocate_frame_buffer
@@ -14,7 +14,7 @@ from minikafka.core.wire.primitives import FrameError
 from minikafka.faults import Endpoint
 from minikafka.unpatched import asyncio
 
-Opener: TypeAlias = Callable[[str, int], Awaitable[asyncio.StreamWriter]]
+type Opener = Callable[[str, int], Awaitable[asyncio.StreamWriter]]
 """Returns a connection to a host and a port that is ready for requests, or raises OSError."""
 
 LENGTH = Struct(">i")
@@ -57,6 +57,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._large: memoryview | None = None
         self._filled = 0
 
+    @override
     def reset_connection(self, reason: str) -> None:
         """Close the connection and fail all pending requests."""
         if self._transport is not None:
@@ -88,6 +89,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
 
         self.links.call_on_arrival(self.source, self.target, close)
 
+    @override
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         self._correlation_id = (self._correlation_id + 1) & 0x7FFFFFFF
         correlation_id = self._correlation_id
@@ -143,14 +145,17 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._stream.transport.set_protocol(self)
         return self._stream.transport
 
+    @override
     def connection_lost(self, exc: Exception | None) -> None:
         if self._transport is not None:
             self._transport = None
             self.on_peer_disconnect()
 
+    @override
     def get_buffer(self, sizehint: int) -> memoryview:
         return (self._scratch if self._large is None else self._large)[self._filled :]
 
+    @override
     def buffer_updated(self, nbytes: int) -> None:
         self._filled += nbytes
         if self._large is None:

@@ -5,6 +5,7 @@ min.insync.replicas.
 """
 
 from collections.abc import Callable
+from typing import override
 
 from minikafka.broker.purgatory import Condition
 from minikafka.core.base.clock import Clock
@@ -78,10 +79,12 @@ class MetadataLeader(PartitionLeader):
         else:
             response.diverging_epoch = divergence
 
+    @override
     def maybe_advance_high_watermark(self, now_ms: int) -> bool:
         """Return False: the machine advances the high watermark, when voters have the records."""
         return False
 
+    @override
     def isr_change_to_request(self, now_ms: int) -> IsrRequest | None:
         """Return None: the metadata log has no ISR."""
         return None

@@ -5,7 +5,7 @@ partition as soon as its metadata shows one, which is before that broker has tak
 """
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.broker.requests.request_parts import resources_named_in
@@ -42,6 +42,7 @@ class CoordinatorRace(Race):
         super().__init__(now_ms)
         self._deadlines_ms: dict[int, int] = {}  # by key type
 
+    @override
     def on_request(self, key: ApiKey, request: Any, context: RequestContext) -> None:
         """Note a request that creates the topic; refuse the first request to one of its coordinators."""
         broker = context.broker
@@ -61,6 +62,7 @@ class CoordinatorRace(Race):
             self._record_loss(key, context, "NOT_COORDINATOR, although the broker had just been named", group=group)
             raise KafkaError(ErrorCode.NOT_COORDINATOR)
 
+    @override
     def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Start the time limit again when a client learns its coordinator."""
         if key == ApiKey.FIND_COORDINATOR:

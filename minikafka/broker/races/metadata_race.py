@@ -6,7 +6,7 @@ have applied the change, so the methods of the cluster show it.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.broker.requests.request_parts import resources_named_in
@@ -49,6 +49,7 @@ class MetadataRace(Race):
         self._acknowledged_offset: int | None = None  # None while the admin request has no response
         self._deadline_ms = 0
 
+    @override
     def on_request(self, key: ApiKey, request: Any, context: RequestContext) -> None:
         """Begin a race for an admin request, or give any other request the former image."""
         if self._former and self._is_over():
@@ -74,6 +75,7 @@ class MetadataRace(Race):
             context.former_image = None
             self.end()  # the replicas and the coordinators serve the current topics
 
+    @override
     def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Start the time limit when the admin request has its response."""
         if key in _CHANGES and self._former:
@@ -82,6 +84,7 @@ class MetadataRace(Race):
         elif key in _ASSIGNMENTS and getattr(response, "assignment", None) is not None:
             self.end()  # the coordinator assigns the current partitions
 
+    @override
     def end(self) -> None:
         """Show clients the current metadata."""
         self._former = {}
@@ -109,6 +112,7 @@ class _FormerAuthorizer(StandardAuthorizer):
         self._present = present
         self._on_difference = on_difference
 
+    @override
     def allows(
         self, principal: Principal, host: str, operation: Operation, resource_type: ResourceType, name: str
     ) -> bool:

@@ -6,7 +6,7 @@ so a consumer that is waiting gets the record at once, and no further record is 
 """
 
 from collections.abc import Callable, Iterator
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicPartition
@@ -35,6 +35,7 @@ class ReplicationRace(Race):
         super().__init__(now_ms)
         self._held: dict[TopicPartition, _HeldWatermark] = {}
 
+    @override
     def on_request(self, key: ApiKey, request: Any, context: RequestContext) -> None:
         """Give a request for end offsets the former ones."""
         if key in _SHOW_THE_WATERMARK:
@@ -54,6 +55,7 @@ class ReplicationRace(Race):
             seen = f"the end offset {offset} of {name}, although a later record had been acknowledged with acks=1"
             self._record_loss(key, context, seen, topic=name.topic, partition=name.partition)
 
+    @override
     def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Begin a race for a write with acks=1; end it if a response proves that the followers have the record."""
         if key == ApiKey.PRODUCE and request.acks == 1:
@@ -64,6 +66,7 @@ class ReplicationRace(Race):
                 if held is not None and (key == ApiKey.PRODUCE or result.high_watermark > held.offset):
                     del self._held[name]
 
+    @override
     def end(self) -> None:
         """Show clients the current end offsets."""
         self._held.clear()

@@ -5,7 +5,7 @@ markers wait, as with `transaction.marker.delay.ms`.
 """
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.broker.races.race import HOLD_MS, Race
@@ -37,6 +37,7 @@ class TransactionRace(Race):
             if self._held.get(markers) is released:
                 del self._held[markers]
 
+    @override
     def on_request(self, key: ApiKey, request: Any, context: RequestContext) -> None:
         """Release the markers that a request misses, or that the producer's next request waits for."""
         for markers in tuple(self._held):
@@ -49,6 +50,7 @@ class TransactionRace(Race):
             if missed is not None or getattr(request, "transactional_id", None) == markers.transactional_id:
                 self._release(markers)
 
+    @override
     def end(self) -> None:
         """Send all markers."""
         for markers in tuple(self._held):

@@ -13,7 +13,7 @@ Rules of this file
 
 from collections.abc import Callable
 from itertools import islice
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
@@ -26,7 +26,7 @@ from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 from minikafka.core.wire.shapes import Shape, build_request, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
-Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrRequest | None, int], None]
+type Considered = Callable[[Partition, PartitionLeader, IsrRequest | None, int], None]
 logger = BrokerLogger(__name__)
 VERSION = 3
 RETRY_MS = 50

@@ -370,7 +370,7 @@ class ReplicaManager:
         if any(kind == BROKER_RESOURCE for kind, _ in delta.configs_changed):
             partitions = list(self)
         else:
-            partitions = [replica for name in topics for replica in self._partitions_of(name)]
+            partitions = [*self._partitions_of(name) for name in topics]
         for partition in partitions:
             partition.log.update_config(image.topic_config(partition.topic_partition.topic))
             self.has_hosted_compacted_log |= partition.log.config.has_compact_policy

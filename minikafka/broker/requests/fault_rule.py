@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass, field
+from typing import override
 
 from minikafka.broker.requests.protocol_names import parse_api_key, parse_error_code
 from minikafka.broker.requests.request_parts import ResourceRef, can_name
@@ -125,6 +126,7 @@ class FaultRule:
             and self.transactional_id in (None, part.transactional_id)
         )
 
+    @override
     def __repr__(self) -> str:
         """Return the rule as it is written, without the arguments that are not given."""
         shown = [repr(self.key.pascal_case_name)] if self.key is not None else []

@@ -7,7 +7,7 @@ A failed assertion prints a request, and often into the public log of a CI syste
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
-from typing import Any, NamedTuple, overload
+from typing import Any, NamedTuple, overload, override
 from uuid import UUID
 
 from minikafka.broker.clients.write import Append
@@ -224,6 +224,7 @@ class RecordedRequest:
         """Collect the error codes in the response."""
         return tuple(dict.fromkeys(error_codes_in(self.response)))
 
+    @override
     def __repr__(self) -> str:
         """Return one line with the API, the client, the broker, the topics and the errors."""
         what = f"{self.api} v{self.version}" if self.api else "connection"
@@ -285,6 +286,7 @@ class RequestLog(Sequence[RecordedRequest]):
         self._require_known_node = require_known_node
         self._topic_name = topic_name
 
+    @override
     def __len__(self) -> int:
         return sum(len(section.entries) for section in self._journal.sections)
 
@@ -294,15 +296,18 @@ class RequestLog(Sequence[RecordedRequest]):
     @overload
     def __getitem__(self, index: slice) -> list[RecordedRequest]: ...
 
+    @override
     def __getitem__(self, index: int | slice) -> RecordedRequest | list[RecordedRequest]:
         entries = entries_of(self._journal.sections)
         if isinstance(index, slice):
             return list(map(self._to_recorded_request, entries[index]))
         return self._to_recorded_request(entries[index])
 
+    @override
     def __iter__(self) -> Iterator[RecordedRequest]:
         return map(self._to_recorded_request, entries_of(self._journal.sections))
 
+    @override
     def __reversed__(self) -> Iterator[RecordedRequest]:
         return map(self._to_recorded_request, reversed(entries_of(self._journal.sections)))
 

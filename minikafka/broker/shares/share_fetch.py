@@ -5,6 +5,7 @@ gets. Counterpart: kafka.server.share.DelayedShareFetch, ShareFetchUtils. KIP-93
 """
 
 from collections.abc import Iterable, Sequence
+from typing import override
 
 from msgspec import Struct
 
@@ -104,6 +105,7 @@ class ShareFetch(DelayedOperation):
                 yield target.runner.changed
                 yield target.runner.partition.high_watermark_moved
 
+    @override
     def try_complete(self) -> bool:
         """Answer if there are enough records, or if none can come."""
         if not any(target.current_error() is not None for target in self._targets):
@@ -113,6 +115,7 @@ class ShareFetch(DelayedOperation):
         self._acquire_and_respond()
         return True
 
+    @override
     def expire(self) -> None:
         """Answer with the records that are available."""
         self._acquire_and_respond()

@@ -262,7 +262,7 @@ class SharePartitionRunner:
             writes = tuple(self._waiting)
             self._waiting = deque()
             assert self.share is not None
-            batches = [batch for write in writes for batch in write.batches]
+            batches = [*write.batches for write in writes]
             error: KafkaError | None = None
             try:
                 await self._persister.write_state(

@@ -153,7 +153,7 @@ class Baseline(Struct, frozen=True):
 
     def record_ids_in(self, results: Iterable[AppResult]) -> set[str]:
         """Return the input records that any of the results belongs to."""
-        return {name for result in results for name in self.record_ids_of(result)}
+        return {*self.record_ids_of(result) for result in results}
 
     def select_results_to_compare(self, results: Iterable[AppResult]) -> list[AppResult]:
         """Return the results that are in a compared sink and that come from the input."""

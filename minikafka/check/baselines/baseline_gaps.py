@@ -44,14 +44,14 @@ class RunGaps:
         self._runs = runs
         self._sinks = [_sinks_with_results(baseline, run) for run in runs]
         self._positions = {name: position for run in runs for name, position in run.inputs.items()}
-        self.gaps = [gap for index in range(len(runs)) for gap in self._find_gaps(index)]
+        self.gaps = [*self._find_gaps(index) for index in range(len(runs))]
         self._fields = {record.name: input_fields(record) for record in records} if self.gaps else {}
         self.gaps = self._without_replaced_results(self.gaps)
 
     def _find_gaps(self, index: int) -> Iterator[Gap]:
         run, own = self._runs[index], self._sinks[index]
         # Whether a record reaches a further sink may depend on time or order, unless that sink gets every record.
-        for_all = {sink for other in self._sinks if other for sink in set.intersection(*other.values())}
+        for_all = {*set.intersection(*other.values()) for other in self._sinks if other}
         dead_lettered = self._baseline.record_ids_in(self._baseline.dead_letters(run.results))
         for name in _finished_records(run, own):
             has = own.get(name, set())

@@ -191,7 +191,7 @@ def _find_intermediate_topics(options: CheckOptions, topics: Sequence[str], run:
     final = [result for result in results if result.sink not in (*run.usage.fetched, *options.dead_letters)]
     if not final:
         return set()
-    finished = {name for result in final for name in find_record_ids(topics, result.text)}.union(*dead)
+    finished = {*find_record_ids(topics, result.text) for result in final}.union(*dead)
     left: dict[str, set[str]] = {topic: set() for topic in run.usage.fetched}
     for result in results:
         if result.sink in left:
@@ -325,7 +325,7 @@ def _with_result_counts(baseline: Baseline, runs: Sequence[ObservedRun]) -> Base
             not has and _is_committed(run, name) for has, run in zip(has_result, runs, strict=True)
         )
         if all(has_result):
-            own = [[result for results in by_record[name].values() for result in results] for by_record in grouped_runs]
+            own = [[*results for results in by_record[name].values()] for by_record in grouped_runs]
             varying |= fields_differing_between_runs(own)
     agreed = sum(map(_expects_result_in_any_sink, expected.values()))
     if agreed < AGREEMENT * (agreed + disputed) or not agreed:
@@ -361,7 +361,7 @@ def _with_totals_without_id(
     serials = {n for n in _consecutive_number_fields(without_id[0]) if any(row[n] == "1" for row in rows)}
     # A count of attempts is 0 or 1 without faults, and may rightly be higher after a fault.
     counts = {name for row in rows for name, text in row.items() if text not in ("0", "1")}
-    attempts = {name for row in rows for name in row} - counts
+    attempts = {*row for row in rows} - counts
     rules = {
         "attempts": attempts,
         "sequence": serials,

@@ -134,7 +134,7 @@ class StallProbe:
         self._input = replace(self._input, spare=[])
 
     def _describe_stall(self) -> str:
-        names = [name for names in self._stalled.values() for name in names]
+        names = [*names for names in self._stalled.values()]
         return (
             f"there is no verdict, because {len(names)} of {format_count(len(self._first.inputs), 'record')} stalled "
             f"even without faults: {_format_partitions(self._stalled)} got neither a result nor a commit from "

@@ -3,7 +3,7 @@
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from itertools import cycle, islice
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,7 +28,7 @@ RERUNS_WITHOUT_KILL_MAX = 2
 _LEFT_OUT = "a simpler episode has failed; check again when that is fixed"
 _CATCH_BAD_RECORD = "catch the error for each record, and write only that record to a topic for dead letters"
 
-Play: TypeAlias = Callable[[Sequence[Episode], float], Awaitable[tuple[ObservedRun, list[Finding]]]]
+type Play = Callable[[Sequence[Episode], float], Awaitable[tuple[ObservedRun, list[Finding]]]]
 """Runs the program with some episodes and a factor for its waits, and judges the run."""
 
 

@@ -494,7 +494,7 @@ class _AnomalyCauseFinder:
             return AnomalyCause.ONE_BEHIND
         signals = steps_between(self._index.by_kind["signalled"], self._index.process_start_s(end), end.at_s)
         since_s = self._run.find_episode_causing_anomaly("repeated", self._index.record_at[position])[0].began_s
-        setbacks = [step for kind in ("failed", "refused", "disrupted") for step in self._index.by_kind[kind]]
+        setbacks = [*self._index.by_kind[kind] for kind in ("failed", "refused", "disrupted")]
         is_stopped = end.clean and signals and not steps_between(setbacks, since_s, end.at_s)
         return AnomalyCause.UNCOMMITTED_AT_STOP if is_stopped else AnomalyCause.COMMIT_LATE
 

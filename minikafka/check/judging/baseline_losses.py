@@ -2,7 +2,7 @@
 
 import dataclasses
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Literal, TypeAlias
+from typing import Literal
 
 from msgspec.structs import replace
 
@@ -20,7 +20,7 @@ from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.observation.results import LOGS
 from minikafka.harness.record_reader import InputRecord
 
-Repeat: TypeAlias = Callable[[Literal["paced", "burst"], Baseline], Awaitable[ObservedRun]]
+type Repeat = Callable[[Literal["paced", "burst"], Baseline], Awaitable[ObservedRun]]
 """Runs the program alone and without faults. The run waits for the results that the baseline expects."""
 
 _CURES = (

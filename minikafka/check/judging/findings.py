@@ -179,7 +179,7 @@ def summarize_findings(findings: Sequence[Finding], *, unit: str | None = "run")
         if same:
             noun = "result" if kind == "different" else "record"
             records = format_count(sum(finding.records for finding in same), noun)
-            count = len({label for finding in same for label in finding.episode_or_seed_labels})
+            count = len({*finding.episode_or_seed_labels for finding in same})
             parts.append(f"{records} {word}" + (f" in {format_count(count, unit)}" if unit else ""))
     return ", ".join(parts)
 

@@ -29,7 +29,7 @@ def _of_deliveries(run: ApplicationRun, index: StepIndex, record: str) -> Mappin
     received = index.of_record(record, "received")
     first_s, last_s = (received[0].at_s, received[-1].at_s) if received else (inf, -inf)
     resumed, commits = (index.in_partition(position, kind) for kind in ("resumed", "committed"))
-    reads = [step for kind in ("received", "began", "sought") for step in index.in_partition(position, kind)]
+    reads = [*index.in_partition(position, kind) for kind in ("received", "began", "sought")]
     is_in_partition = position.partition >= 0
     return {
         Fact.DELIVERED: received,

@@ -64,7 +64,7 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
         short = None if name in dead_lettered else baseline.sink_lacking_results(name, by_sink)
         repeated = (candidate for candidate, (low, high) in counts.items() if 0 < low == high < len(by_sink[candidate]))
         sink = short or next(repeated, None)
-        results = [result for candidate, in_sink in by_sink.items() if sink in (None, candidate) for result in in_sink]
+        results = [*in_sink for candidate, in_sink in by_sink.items() if sink in (None, candidate)]
         outputs[name] = [result.position for result in results]
         expected[name] = len(results) if sink is None else counts[sink][0]
         sinks |= {name: sink} if sink else {}
@@ -213,7 +213,7 @@ class _BaselineComparer:
                 result for result in self._run.results if self._run.inputs.keys() & baseline.record_ids_of(result)
             ]
             missing, extra = baseline.missing_and_extra_results(judged, totals=True)
-            ignored = {name for result in missing for name in fields_of(result)}
+            ignored = {*fields_of(result) for result in missing}
             ignored -= {KEY, *baseline.totals}
             same = {fingerprint(result, ignored) for result in extra}
             missing = [result for result in missing if fingerprint(result, ignored) not in same]
@@ -345,7 +345,7 @@ class _BaselineComparer:
     def _findings_for_differences(self, missing: Sequence[AppResult], extra: Sequence[AppResult]) -> Iterator[Finding]:
         """Yield the finding for the first unfinished record, or else for the values."""
         run = self._assigned
-        delivered = {name for step in run.steps if step.kind == "received" for name in step.records}
+        delivered = {*step.records for step in run.steps if step.kind == "received"}
         undelivered = (name for name, at in run.inputs.items() if at[:2] in self._baseline.usage.located)
         record = self._run.unreached or next(
             (n for n in undelivered if n not in delivered and n not in run.aborted), None

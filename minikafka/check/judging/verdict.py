@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from msgspec import structs
 
@@ -16,7 +16,7 @@ LISTED_FAULTS_MAX = 8
 WITHOUT_FAULTS = "without faults"
 """Takes the place of an episode's name in a finding from a run without faults."""
 
-Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
+type Drive = Callable[[Coroutine[Any, Any, Any]], Any]
 """Runs a coroutine in an event loop of its own, and returns its result."""
 
 
@@ -98,7 +98,7 @@ class Verdict:
         groups = [*self.covered.values(), *(f.seeds for f in (*self.findings, *self.accepted))]
         return self.episodes or {
             str(seed): [name for name, seeds in self.covered.items() if seed in seeds]
-            for seed in sorted({seed for seeds in groups for seed in seeds})
+            for seed in sorted({*seeds for seeds in groups})
         }
 
     @property

@@ -88,7 +88,7 @@ def _render_junit(title: str, outcome: Verdict | CheckImpossible) -> str:
     else:
         suite.set("time", f"{outcome.seconds:.1f}")
         cases: dict[str, set[str]] = {name: set() for name in outcome.covered}
-        failed = {label for finding in outcome.findings for label in finding.episode_or_seed_labels}
+        failed = {*finding.episode_or_seed_labels for finding in outcome.findings}
         for label, faults in outcome.faults_by_episode_or_seed.items():
             for name in faults or (["other runs"] if label in failed else []):
                 cases.setdefault(name, set()).add(label)

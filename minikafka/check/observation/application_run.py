@@ -7,14 +7,14 @@ The application reads input records and writes results. Each input record has a 
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from math import inf
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Literal, NamedTuple, override
 
 from msgspec import Struct
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.cures import Setting
 
-StepKind: TypeAlias = Literal[
+type StepKind = Literal[
     "stored",
     "answered",
     "received",
@@ -57,6 +57,7 @@ class Position(NamedTuple):
     partition: int
     offset: int
 
+    @override
     def __str__(self) -> str:
         if self.partition < 0:
             return f"number {self.offset} in {self.topic}"

@@ -131,7 +131,7 @@ class LogResults:
 
     def __init__(self, sink: str, inputs: Iterable[bytes] = ()) -> None:
         self.sink = sink
-        self._own = {word for value in inputs for word in ERROR.findall(value.decode("latin-1"))}
+        self._own = {*ERROR.findall(value.decode("latin-1")) for value in inputs}
         self._results: list[AppResult] = []
         self._count = 0
         self._error_at = -_ERROR_LINES - 1
@@ -256,4 +256,4 @@ class TopicResults:
                 position = Position(topic, record.partition, record.offset)
                 by_record[record] = known.get(record) or await self._decoder.decode_record(position, record)
             self._known[topic] = by_record
-        return [result for by_record in self._known.values() for result in by_record.values()]
+        return [*by_record.values() for by_record in self._known.values()]

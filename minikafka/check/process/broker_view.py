@@ -8,7 +8,7 @@ brokers got the result.
 import asyncio
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
@@ -159,16 +159,19 @@ class ClientRequestObserver(RequestJournal):
         """Note that the program is still at work."""
         self.active_s = self._recorder.now()
 
+    @override
     def add_in_process_request(self, *_: object, **__: object) -> None:
         """Ignore the requests of this process, which writes the input records."""
 
     # No step depends on the reason for a closed connection.
     add_connection_close = add_in_process_request
 
+    @override
     def add_unsupported_request(self, problem: str, release: str) -> None:
         """Note a request whose version the brokers do not serve."""
         self.unserved = f"{problem}; upgrade its client, or add --config {RELEASE}={release}"
 
+    @override
     def add_socket_request(
         self,
         broker: int,
@@ -369,7 +372,7 @@ class ClientRequestObserver(RequestJournal):
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
                 usage.idempotent = not self._has_plain_producer
                 usage.note_setting(Setting.IDEMPOTENCE, usage.idempotent)
-                writes = [write for batch in batches for write in _writes_in(batch)]
+                writes = [*_writes_in(batch) for batch in batches]
                 if writes and _CLOUD_STREAM_HEADERS.issubset(key for key, _ in writes[0].record.headers):
                     self._note_client("spring-cloud-stream")
                 self._record_sent_results(name, writes, answers.get((name, partition.index)))

@@ -67,7 +67,7 @@ def extend_baseline_with_extra_records(
     results = list(baseline.results)
     for name in agreed:
         counts[name] = {sink: (len(own), len(own)) for sink, own in by_record[0][name].items()}
-        results += [result for own in by_record[0][name].values() for result in own]
+        results += [*own for own in by_record[0][name].values()]
     forwarded = (r for r in runs[0].results if r.sink in baseline.intermediate_topics)
     detours = baseline.detours and baseline.record_ids_in(forwarded) & baseline.record_ids_in(results)
     return replace(baseline, counts=counts, results=results, detours=detours)

@@ -6,6 +6,7 @@ counts as a result for the rest of the run. A lost record therefore stays the la
 
 from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from typing import override
 
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.observation.results import AppResult, ResultSource
@@ -57,6 +58,7 @@ class KeyedFeed(ProgramFeed):
         self._finished_records = finished_records
         self._last_of_key: dict[str, str] = {}
 
+    @override
     async def _take_records(self, count: int) -> list[InputRecord]:
         finished = await self._finished_records()
         taken: list[InputRecord] = []

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Collection, Coroutine, Iterable
 from contextlib import asynccontextmanager
 from functools import partial
 from itertools import count
-from typing import Any
+from typing import Any, override
 
 from minikafka.check.check_impossible import CheckImpossible, TopicsMissing
 from minikafka.check.process.worker_run import Run, perform_run_on_worker
@@ -56,6 +56,7 @@ class _DaskEngine(ProgramEngine):
         self._cluster = cluster
         self.slots = cluster.threads
 
+    @override
     async def perform[T](self, run: Run[T]) -> T:
         # As arguments of the task, Dask would search tuples and lists for further tasks.
         future = self._cluster.client.submit(partial(perform_run_on_worker, run), _next_run_id(), pure=False)

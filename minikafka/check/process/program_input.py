@@ -120,7 +120,7 @@ async def capture_feed_command_input(options: CheckOptions, run_id: str) -> Chec
         code = tree.exit_code
         await tree.kill()
         names = [n for n in options.topics or view.produced if not is_internal_topic(n)]
-        records = [record for name in names for record in cluster.records(name)]
+        records = [*cluster.records(name) for name in names]
         if code or not records:
             why = f"ended with exit code {code}" if code else "wrote no record to an input topic"
             raise CheckImpossible(

@@ -24,7 +24,7 @@ def program_name(command: Sequence[str]) -> str:
     >>> program_name(["python3", "-c", "from shop import main; main()"])
     'the program'
     """
-    words = [word for part in command for word in part.split()]
+    words = [*part.split() for part in command]
     for previous, word in pairwise(["", *words]):
         if re.fullmatch(r"-[a-z]?[a-z]?c|-e", word):  # a script or source code follows
             is_shell = any(map(_SHELL.fullmatch, command))

@@ -5,7 +5,7 @@ import os
 import re
 from collections.abc import Collection, Iterator, Sequence
 from functools import cache
-from typing import Any
+from typing import Any, override
 
 import psutil
 
@@ -54,10 +54,12 @@ class ProcessTree(ChildProcess):
         self.family.call_on_processes("suspend", self._mains)
         self.family.call_on_processes("kill", self._program_processes())
 
+    @override
     def request_shutdown(self) -> None:
         """Send SIGTERM to the program. The program must end its own children."""
         self.family.call_on_processes("terminate", self._mains or None)
 
+    @override
     def set_paused(self, is_paused: bool) -> None:
         """Freeze the program, as SIGSTOP does, or let it continue."""
         # Windows counts how often a process is suspended, and `resume` undoes one time.
@@ -96,7 +98,7 @@ class ProcessTree(ChildProcess):
     def has_accepted_connections(self) -> bool:
         """Return True if the system still lists a connection to a port at which the program listens."""
         with ProcessFamily.suppress_exited_process_errors():
-            own = [connection for process in self._program_processes() for connection in tcp_connections(process)]
+            own = [*tcp_connections(process) for process in self._program_processes()]
             ports = {connection.laddr.port for connection in own if connection.status == psutil.CONN_LISTEN}
             if not ports:
                 return False

@@ -3,6 +3,7 @@
 import asyncio
 from collections import deque
 from collections.abc import Iterable, Sequence
+from typing import override
 
 lazy import aiohttp
 
@@ -36,18 +37,21 @@ class RequestFeed(ProgramFeed):
         self.last_failure = ""
 
     @property
+    @override
     def has_records_in_flight(self) -> bool:
         """True until each request has a response or has failed."""
         if self._sending is not None and self._sending.done():
             self._sending.result()
         return bool(self._queue)
 
+    @override
     async def close(self) -> None:
         """Send no further request."""
         sending = self._sending
         self._sending = None
         await cancel_and_wait([sending] if sending else [])
 
+    @override
     async def _send_records(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
         was_busy = self.has_records_in_flight
         self._queue += records

@@ -189,10 +189,9 @@ class RunProgress:
             inputs = self._recorder.inputs.values()
             topics = list(dict.fromkeys(position.topic for position in inputs if position.partition >= 0))
             finished = {
-                name
+                *find_record_ids(topics, result.text)
                 for result in results.counted
                 if result.sink not in self._recorder.usage.fetched
-                for name in find_record_ids(topics, result.text)
             }
             names = [name for name in self._input_records_expected_to_have_results() if name not in finished]
             return names if self._recorder.inputs else [SOME_RESULT], True

@@ -4,16 +4,16 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, override
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 
-Action: TypeAlias = Literal["pass", "hold", "delay", "error", "cut", "down", "hold-response", "lose-response"]
+type Action = Literal["pass", "hold", "delay", "error", "cut", "down", "hold-response", "lose-response"]
 """What happens to one write. `delay` is a `hold` that leaves the write in the program if it can."""
-Disturbance: TypeAlias = AbstractContextManager[Callable[[], bool]]
+type Disturbance = AbstractContextManager[Callable[[], bool]]
 """A fault that lasts for a block. Its value returns True once the fault has met a request."""
 _POLL_S = 0.01
 
@@ -139,6 +139,7 @@ class TopicSink(Sink):
         self.topic = topic
 
     @contextmanager
+    @override
     def intercept_writes(self, gate: WriteFaultGate) -> Iterator[None]:
         """Add a fault rule for each action."""
         chosen: Action = "pass"
@@ -180,6 +181,7 @@ class GatedSink(Sink):
         self.writes = 0
 
     @contextmanager
+    @override
     def intercept_writes(self, gate: WriteFaultGate) -> Iterator[None]:
         """Let `await_fault_action_for_write` and `should_deliver_response` follow the gate."""
         self._gate = gate

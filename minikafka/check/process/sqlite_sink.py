@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from itertools import islice
 from pathlib import Path
+from typing import override
 
 from minikafka.check.process.sinks import Sink, WriteFaultGate
 
@@ -49,6 +50,7 @@ class SqliteSink(Sink):
         return "\n".join(lines)
 
     @contextmanager
+    @override
     def intercept_writes(self, gate: WriteFaultGate) -> Iterator[None]:
         """Take the write locks, which block no reader, until the gate opens.
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from functools import partial
 from threading import get_ident
-from typing import Any
+from typing import Any, override
 
 from minikafka.check.observation.results import LOGS, AppResult, LogResults
 
@@ -21,6 +21,7 @@ class _LineStream(io.TextIOBase):
         self.thread = get_ident()
         self.on_line: Callable[[str], None] = lambda _: None
 
+    @override
     def write(self, text: str) -> int:
         """Pass the whole lines on, except those of other threads, which ignore the seed and survive a kill."""
         if get_ident() != self.thread:

@@ -121,7 +121,7 @@ class SimulatedApplication:
         await self._wait_at_most(READY_S, lambda: any(consumer.assignment() for consumer in consumers))
         await asyncio.sleep(SETTLE_S)
         topics = ({*consumer.subscription(), *(p.topic for p in consumer.assignment())} for consumer in consumers)
-        return [name for names in topics for name in sorted(names)]
+        return [*sorted(names) for names in topics]
 
     async def read_results(self) -> list[AppResult]:
         """Return the results of all sources."""

@@ -5,6 +5,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
+from typing import override
 
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
@@ -197,8 +198,9 @@ class TrialWithoutFaults(_Trial):
         return bool(names) and names.isdisjoint(record.name for record in copies)
 
     def _record_ids_in(self, results: Sequence[AppResult]) -> set[str]:
-        return {name for result in results for name in find_record_ids(self._application.input.topics, result.text)}
+        return {*find_record_ids(self._application.input.topics, result.text) for result in results}
 
+    @override
     def _unfinished_records(self, results: Sequence[AppResult]) -> list[str]:
         recorder = self._recorder
         with_results = self._record_ids_in(results)
@@ -206,6 +208,7 @@ class TrialWithoutFaults(_Trial):
             name for name, at in recorder.inputs.items() if not (name in with_results and recorder.is_committed(at))
         ]
 
+    @override
     def _seconds_until_idle(self, *, has_unfinished_records: bool) -> float:
         if sum(step.kind == "stopped" for step in self._recorder.steps) >= ENDS_MAX:
             return 0.0
@@ -307,6 +310,7 @@ class TrialWithFaults(_Trial):
         vanished = find_loss_causes(run, self._brokers.steps, losses, in_sync_min)
         return replace(run, steps=merge_broker_steps(run, self._brokers.steps), vanished=vanished)
 
+    @override
     def _unfinished_records(self, results: Sequence[AppResult]) -> list[str]:
         recorder = self._recorder
         baseline = self._baseline
@@ -321,6 +325,7 @@ class TrialWithFaults(_Trial):
             and (name in lacking or (baseline.usage.commits and not recorder.is_committed(recorder.inputs[name])))
         ]
 
+    @override
     def _seconds_until_idle(self, *, has_unfinished_records: bool) -> float:
         is_lasting = self._is_fault_lasting()
         quiet_s = SETTLE_S

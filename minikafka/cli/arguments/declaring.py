@@ -1,7 +1,7 @@
 """click's commands and parameters, with our help and with the same errors in every release of click."""
 
 from collections.abc import Callable
-from typing import Any
+from typing import Any, override
 lazy import difflib
 
 import click
@@ -17,6 +17,7 @@ CONTEXT_SETTINGS: dict[str, Any] = {
 
 
 class _CompletesFiles(click.Parameter):
+    @override
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[shell_completion.CompletionItem]:
         """Let the shell offer file names for any text, which it would do without our completion."""
         return [shell_completion.CompletionItem(incomplete, type="file")] if self.type is click.STRING else []
@@ -52,6 +53,7 @@ def argument[F: Callable[..., Any]](name: str, **attributes: Any) -> Callable[[F
 class Command(click.Command):
     """A command whose function returns the exit code."""
 
+    @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the arguments, and make sure that an error names this command."""
         try:
@@ -60,6 +62,7 @@ class Command(click.Command):
             error.ctx = ctx
             raise
 
+    @override
     def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the help in panels."""
         formatter.write(format_help(ctx))
@@ -75,10 +78,12 @@ class Group(Command, click.Group):
         super().__init__(*args, **attributes)
         self.no_args_is_help = False  # a missing command is an error of one line, like any other
 
+    @override
     def list_commands(self, ctx: click.Context) -> list[str]:
         """Return the names of the commands."""
         return list(self.commands)
 
+    @override
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:

@@ -5,9 +5,8 @@ These words are never accepted. A hint appears only in the error of a command li
 
 from collections.abc import Mapping, Sequence
 from itertools import takewhile
-from typing import TypeAlias
 
-_Hints: TypeAlias = Mapping[str, str]
+type _Hints = Mapping[str, str]
 """A hint by the words that get it, which are separated by spaces."""
 
 _HINTS_MAX = 3

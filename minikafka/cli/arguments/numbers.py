@@ -1,7 +1,7 @@
 """The types of the numbers on the command line. Unlike click's own, they refuse `nan` and what overflows."""
 
 import math
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -20,6 +20,7 @@ class Number(click.ParamType):  # type: ignore[type-arg]  # older releases of cl
         self.least = -_NUMBER_MAX if least is None else least
         self.most = _NUMBER_MAX if most is None else most
 
+    @override
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         """Return the number in a text, or fail and name the limit."""
         try:
@@ -41,6 +42,7 @@ class Timeout(Number):
     def __init__(self, least: float | None = None) -> None:
         super().__init__(float, least, math.inf)
 
+    @override
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         """Return the seconds in a text."""
         return min(super().convert(value, param, ctx), _TIMEOUT_S_MAX)

@@ -1,6 +1,6 @@
 """`minikafka check`."""
 
-from typing import Any
+from typing import Any, override
 
 import click
 
@@ -18,6 +18,7 @@ commands = Group()
 
 
 class _CheckCommand(Command):
+    @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Keep the words after `--` apart, because click would join them with the arguments before it."""
         end = args.index("--") if "--" in args else len(args)

@@ -93,4 +93,4 @@ async def _read_topic(clients: ClusterClients, topic: str) -> list[Record]:
                 Record(topic, number, offset, timestamp_ms, key, value, tuple(headers))
                 for offset, timestamp_ms, key, value, headers in fetched
             )
-    return [record for number in sorted(by_partition) for record in by_partition[number]]
+    return [*by_partition[number] for number in sorted(by_partition)]

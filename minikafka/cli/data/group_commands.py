@@ -106,7 +106,7 @@ def list_groups(target: ConnectionOptions) -> int:
         brokers = [broker for broker in clients.cluster.brokers if broker in leaders or not leaders]
         if is_stdout_terminal():
             groups = await _BlockingGroupSource(clients).run_reader_in_thread(
-                lambda source: [group for broker in brokers for group in read_groups_of_coordinator(source, broker)]
+                lambda source: [*read_groups_of_coordinator(source, broker) for broker in brokers]
             )
             _require_single_coordinators([group.name for group in groups])
             print_aligned_columns(_SUMMARY, sorted(map(_group_summary_row, groups)))

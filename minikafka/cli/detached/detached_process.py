@@ -124,7 +124,7 @@ class _ReadyCluster:
             _warn_about_unpublished_port(cluster)
         keep_code_in_memory(has_console=started.http_url is not None, has_registry=started.registry_url is not None)
         self._recorder = ClusterRecorder(state, request, started)
-        unapplied = {name for each in notes for name in _unapplied_settings(request, each)}
+        unapplied = {*_unapplied_settings(request, each) for each in notes}
         self._recorder.record = replace(
             self._recorder.record,
             settings={name: value for name, value in resolve_settings(request).items() if name not in unapplied},

@@ -14,7 +14,7 @@ from collections import deque
 from collections.abc import Callable, Collection, Coroutine, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, NoReturn
+from typing import Any, NoReturn, override
 
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, NoResponse, RequestNotSent
@@ -46,6 +46,7 @@ class FailoverCluster(SurveyedCluster):
         self._last_responder: int | None = None
         self._next_check_s = 0.0
 
+    @override
     async def send_admin_request(
         self, broker_id: int | None, key: ApiKey, shape: Shape, max_version: int | None
     ) -> Any:
@@ -66,6 +67,7 @@ class FailoverCluster(SurveyedCluster):
             raise RequestNotSent(str(error)) from error
         return broker_id
 
+    @override
     async def request(
         self,
         broker_id: int,
@@ -91,6 +93,7 @@ class FailoverCluster(SurveyedCluster):
             self._lengthen_attempts()
             raise
 
+    @override
     def _response_timeout_s(self, key: ApiKey, request: Any) -> float:
         # To give up on a request that cannot be repeated would only leave its outcome unknown.
         is_final = key in _NOT_REPEATABLE or (key is ApiKey.PRODUCE and request.acks != -1)
@@ -99,6 +102,7 @@ class FailoverCluster(SurveyedCluster):
     def _lengthen_attempts(self) -> None:
         self._timeout_s = self._whole_timeout_s * 2 / 3
 
+    @override
     def _address(self, broker_id: int) -> tuple[str, int]:
         if broker_id <= _FIRST_BOOTSTRAP_ID:
             return self._bootstrap[_FIRST_BOOTSTRAP_ID - broker_id]
@@ -130,6 +134,7 @@ class FailoverCluster(SurveyedCluster):
                 raise ConnectionLost(f"broker {broker_id} does not answer, and has left the cluster")
             await asyncio.sleep(_HEAD_START_S)
 
+    @override
     async def _request_from_first_broker(self, key: ApiKey, shape: Shape) -> Any:
         async def ask(broker_id: int) -> Any:
             # Once the brokers are known, the callers retry.
@@ -144,6 +149,7 @@ class FailoverCluster(SurveyedCluster):
         self._last_responder, answer = await self._first_to_succeed(ask, preferred)
         return answer
 
+    @override
     async def _connection(self, broker_id: int) -> ClientConnection:
         """Return the connection to a broker, which may be the one that was opened to a bootstrap server."""
         if broker_id >= 0 and broker_id not in self._connections and self._address(broker_id) in self._bootstrap:

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
@@ -136,11 +136,13 @@ class _LogProgress(Progress):
         self._done = 0
         self._shown_s = time.monotonic()  # noqa: TID251 - the user's waiting time
 
+    @override
     def set_episode_count(self, total: int) -> None:
         if total != self._total:
             self._total = total
             self._unit = "episodes"
 
+    @override
     def advance(self, stage: str, finished_count: int) -> None:
         self._done += finished_count
         now_s = time.monotonic()  # noqa: TID251
@@ -149,6 +151,7 @@ class _LogProgress(Progress):
             parts = [f"{self._done} of {self._total} {self._unit} done"] if self._done else []
             self.announce_finding("; ".join([*parts, f"now: {stage}"] if stage else parts))
 
+    @override
     def announce_finding(self, finding: str) -> None:
         if self._total > 1:
             with suppress(OSError):  # the reader of the log has gone
@@ -164,11 +167,13 @@ class _BarProgress(_LogProgress):
         self._stage = "starting"
         self._first_finding = ""
 
+    @override
     def advance(self, stage: str, finished_count: int) -> None:
         self._stage = stage or self._stage
         description = "\n".join(filter(None, [self._stage, self._first_finding]))
         self._update(total=self._total, advance=finished_count, description=description)
 
+    @override
     def announce_finding(self, finding: str) -> None:
         self._first_finding = self._first_finding or printable(finding)
         self.advance("", 0)

@@ -64,7 +64,7 @@ def run_delivery_guarantee_matrix(
                 show_text(summarize_cell(result))
         elif results:
             _show_tables(results)
-    problems = [problem for result in results for problem in result.describe_unexpected_results()]
+    problems = [*result.describe_unexpected_results() for result in results]
     for problem in problems:
         print_to_stderr(problem)
     return 1 if problems else 0

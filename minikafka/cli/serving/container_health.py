@@ -10,6 +10,7 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator
 from contextlib import ExitStack, asynccontextmanager, suppress
+from typing import override
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
@@ -31,6 +32,7 @@ async def answer_health_checks(cluster: AsyncCluster) -> AsyncIterator[None]:
     first = brokers.bound_listeners[cluster.brokers[0]][0]
 
     class Answer(asyncio.Protocol):
+        @override
         def connection_made(self, transport: asyncio.BaseTransport) -> None:
             assert isinstance(transport, asyncio.WriteTransport)
             servers = (node.client_servers[0] for node in brokers.nodes.values())

@@ -15,7 +15,7 @@ from importlib import import_module
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from importlib.util import spec_from_file_location
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 lazy from minikafka.http.app import web_console_files_by_path
 
@@ -62,12 +62,15 @@ class _KeptSource(SourceFileLoader):
         self._stats = super().path_stats(path)
         self._source = super().get_data(path)
 
+    @override
     def path_stats(self, path: str) -> Mapping[str, Any]:
         return self._stats
 
+    @override
     def get_data(self, path: str) -> bytes:
         return self._source if path == self.path else super().get_data(path)
 
+    @override
     def set_data(self, path: str, data: Any, *, _mode: int = 0o666) -> None:
         # Caching bytecode must not bring back the folders of a removed package.
         if os.path.exists(self.path):

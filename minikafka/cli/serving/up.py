@@ -8,7 +8,6 @@ import sys
 import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from functools import partial
-from types import MappingProxyType
 from typing import Any, cast
 
 from msgspec import Struct
@@ -152,7 +151,7 @@ def serve_cluster(
     before_start: Callable[[AsyncCluster], None] = lambda cluster: None,
     up_command: str | None = None,
     keep_notes: Callable[[StoredTopicNotes], None] = lambda notes: None,
-    typed: Mapping[str, Any] = MappingProxyType({}),
+    typed: Mapping[str, Any] = frozendict(),
 ) -> Coroutine[None, None, int]:
     """Check the options; return a coroutine that runs the cluster until `work` has ended.
 

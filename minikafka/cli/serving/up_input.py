@@ -43,7 +43,7 @@ def read_initial_records(texts: Sequence[str], specs: Sequence[TopicSpec], parti
     Raises:
         ValueError: a file cannot be read, or an option has no topic.
     """
-    sources = [source for text in texts for source in read_input_option(text, {})]
+    sources = [*read_input_option(text, {}) for text in texts]
     if any(source.topic is None for source in sources) and len(specs) != 1:
         raise ValueError("--input needs its topic: write TOPIC=@FILE or TOPIC=TEMPLATE")
     sources = [replace(source, topic=source.topic or specs[0].name) for source in sources]

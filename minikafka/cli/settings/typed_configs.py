@@ -21,7 +21,7 @@ def refuse_harmful_typed_configs(names: Collection[str], version: str | None, *,
         has_data: the logs are in files.
     """
     release = NEWEST_RELEASE if version is None else normalize_kafka_version(version)
-    former = [name for since, removed in REMOVED_IN.items() if release < since for name in removed]
+    former = [*removed for since, removed in REMOVED_IN.items() if release < since]
     prefixes = tuple(name for name in former if name.endswith("."))
     doubtful = [name for name in names if name not in (*former, *DYNAMIC_KEYS) and not name.startswith(prefixes)]
     if unknown := unknown_configs_with_suggestions(doubtful):

@@ -4,6 +4,7 @@ import logging
 import sys
 from contextlib import suppress
 from datetime import UTC, datetime
+from typing import override
 
 from minikafka.cli.terminal.output import escape_controls_except_newlines
 from minikafka.cli.terminal.text import fit_text
@@ -16,13 +17,15 @@ LOG_LEVELS = ("debug", "info", "warning", "error")
 class PrintableFormatter(logging.Formatter):
     """Escapes control characters, and puts the time before messages below WARNING."""
 
-    def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - overrides
+    @override
+    def formatMessage(self, record: logging.LogRecord) -> str:
         """Return the message, in which a name with a line break cannot pose as a second one."""
         text = escape_control_characters(super().formatMessage(record))
         if record.levelno in (logging.DEBUG, logging.INFO):
             text = f"{format_moment(record.created)} {text}"
         return fit_text(sys.stderr, text)
 
+    @override
     def format(self, record: logging.LogRecord) -> str:
         """Return the message with its traceback, if it has one."""
         return escape_controls_except_newlines(super().format(record))
@@ -34,6 +37,7 @@ class _StderrHandler(logging.Handler):
         self.setFormatter(PrintableFormatter())
         self._log = sys.stderr
 
+    @override
     def emit(self, record: logging.LogRecord) -> None:
         # A detached cluster redirects stderr to show warnings to a command; events stay in its log.
         stream = sys.stderr if record.levelno >= logging.WARNING else self._log

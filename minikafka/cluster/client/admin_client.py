@@ -8,7 +8,7 @@ org.apache.kafka.clients.admin.Admin.
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
 from minikafka.cluster.client.errors import RETRY_S, is_retriable_error, raise_for_error_code
@@ -19,7 +19,7 @@ from minikafka.core.wire.shapes import Shape, create_topics_entry, field_or_defa
 from minikafka.core.wire.versions import ApiKey
 from minikafka.unpatched import asyncio
 
-SendRequest: TypeAlias = Callable[[int | None, ApiKey, Shape, int | None], Awaitable[Any]]
+type SendRequest = Callable[[int | None, ApiKey, Shape, int | None], Awaitable[Any]]
 """Takes a broker (None for one that reaches the controller), an API, a request, and the newest
 version to use with that broker (None for any). Returns the response."""
 

@@ -13,7 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from itertools import count, repeat
-from typing import Any
+from typing import Any, override
 
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.values import Headers, OutgoingRecord, to_outgoing_records
@@ -146,6 +146,7 @@ class Client:
         self._clock = clock
         self._client_id = client_id
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: f"client_id={self._client_id!r}")
 
@@ -409,12 +410,15 @@ class RemoteClient(Client):
         super().__init__(ClusterView({}), clock)
         self._cluster = cluster
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: "of an existing cluster")
 
+    @override
     async def _send_with_max_version(self, broker_id: int, key: ApiKey, max_version: int, request: Any) -> Any:
         return await self._cluster.request(broker_id, key, request, max_version)
 
+    @override
     async def _send_exact_version(self, broker_id: int, key: ApiKey, version: int, request: Any) -> Any:
         return await self._cluster.request(broker_id, key, request, version=version)
 
@@ -430,12 +434,15 @@ class RemoteClient(Client):
             position = fetched.next_offset
         return records
 
+    @override
     def _any_broker(self) -> int:
         return min(self._cluster.brokers, default=-1)
 
+    @override
     async def _partition_count(self, topic: str) -> int:
         return len((await self._cluster.describe_topic(topic)).partitions)
 
+    @override
     async def _leader(self, topic: str, partition: int) -> int:
         partitions = (await self._cluster.describe_topic(topic)).partitions
         if partition not in range(len(partitions)):

@@ -15,14 +15,14 @@ from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from enum import Enum
 from functools import wraps
-from typing import Any, NamedTuple, TypeAlias, cast
+from typing import Any, NamedTuple, cast
 
 import msgspec
 
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.plain_values import to_plain_scalar
 
-Headers: TypeAlias = Mapping[str, object] | Iterable[tuple[str, object]]
+type Headers = Mapping[str, object] | Iterable[tuple[str, object]]
 """Names and values; as a list of pairs, a name can repeat."""
 
 _BYTES = (bytes, bytearray, memoryview)

@@ -5,7 +5,6 @@ for the quorum (KIP-853).
 """
 
 from collections.abc import Awaitable, Callable, Sequence
-from typing import TypeAlias
 
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.base.errors import ConnectionLost, KafkaError
@@ -14,8 +13,8 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.unpatched import asyncio
 
-_Address: TypeAlias = tuple[str, int]
-_Open: TypeAlias = Callable[[str, int, str, float], Awaitable[ClientConnection]]
+type _Address = tuple[str, int]
+type _Open = Callable[[str, int, str, float], Awaitable[ClientConnection]]
 _REQUEST_TIMEOUT_S = 5.0
 _PAUSE_S = 0.1
 _QUORUM: Shape = {"topics": [{"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [{"partition_index": 0}]}]}

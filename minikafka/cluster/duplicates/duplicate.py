@@ -1,6 +1,6 @@
 """A record that repeats an earlier one, and the words for its cause."""
 
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, override
 
 from msgspec import Struct
 
@@ -37,6 +37,7 @@ class Duplicate(Struct, frozen=True, gc=False):
     reason: DuplicateReason
     cause: str
 
+    @override
     def __repr__(self) -> str:
         record, first = self.record, self.first
         return (

@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from operator import attrgetter
-from typing import TypeAlias
 
 from minikafka.cluster.duplicates.duplicate import (
     SENT_AGAIN_CAUSE,
@@ -16,7 +15,7 @@ from minikafka.cluster.duplicates.write_index import StoredWrite, WriteIndex
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.records.batch import crc32c
 
-_Candidates: TypeAlias = dict[int, StoredWrite | None]
+type _Candidates = dict[int, StoredWrite | None]
 """The indexes of the records that may have an equal one, with their writes."""
 _HISTORY = 1 << 63
 """The writes in the history come after all records that have only a timestamp."""

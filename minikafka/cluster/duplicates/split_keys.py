@@ -64,7 +64,7 @@ def explain_split_keys(placements: Iterable[Placement], count: int, former_count
     fits = {client: _fits(own[:_JUDGED_MAX], count, former_counts) for client, own in by_client.items()}
     is_evident = {client: _is_evident(len(own), 1, count) for client, own in by_client.items()}
     found: dict[str, SplitKeys] = {}
-    mixed = _mixed_hashes([each for own in list(split.values())[:_JUDGED_MAX] for each in own], count)
+    mixed = _mixed_hashes([*own for own in list(split.values())[:_JUDGED_MAX]], count)
     for key, own in split.items():
         clients = tuple(dict.fromkeys(each.client_id for each in own))
         explanation = _explain(clients, fits, is_evident, mixed)
@@ -83,7 +83,7 @@ def _explain(
     for name in PARTITIONERS:
         own = [fit for client in clients for fit in fits[client] if fit.name == name]
         if len(own) == len(clients):
-            return SplitKeys("partitions", {}, counts=sorted({each for fit in own for each in fit.counts}))
+            return SplitKeys("partitions", {}, counts=sorted({*fit.counts for fit in own}))
     hashed = [client for client in clients if fits[client]]
     if len(hashed) == len(clients) or (not mixed and any(is_evident[client] for client in hashed)):
         hashes: dict[str | None, list[str | None]] = {}
@@ -126,6 +126,6 @@ def _mixed_hashes(placements: Sequence[Placement], count: int) -> dict[str | Non
     }
     for left_out in reversed(list(PARTITIONERS)):
         pair = {name: own for name, own in followers.items() if name != left_out}
-        if {each for own in pair.values() for each in own} == set(placements):
+        if {*own for own in pair.values()} == set(placements):
             return {name: list(dict.fromkeys(each.client_id for each in own)) for name, own in pair.items()}
     return {}

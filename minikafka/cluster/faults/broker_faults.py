@@ -4,6 +4,7 @@ This module checks a call. The cluster's `Hosting` carries it out and publishes 
 """
 
 from collections.abc import Container, Mapping
+from typing import override
 
 from minikafka import faults
 from minikafka.cluster.brokers import Brokers, WrongBrokerState
@@ -262,6 +263,7 @@ class BrokerHandle:
         self.id = broker
         self._cluster = cluster
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: f"{self.id} of {self._cluster!r}")
 

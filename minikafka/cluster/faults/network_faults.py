@@ -1,14 +1,13 @@
 """`cluster.network`: the faults of links, on sockets and in a simulation."""
 
 from collections.abc import Collection, Iterable
-from typing import TypeAlias
 
 from minikafka.cluster.brokers import Brokers, UnknownEndpoint
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.faults import Disconnect, DropConnects, DropIdle, Ending, Endpoint, Heal, NetworkPartition, SetLink
 lazy from minikafka.broker.requests.protocol_names import did_you_mean
 
-Endpoints: TypeAlias = Endpoint | Iterable[Endpoint]
+type Endpoints = Endpoint | Iterable[Endpoint]
 
 
 @with_argument_type_checks

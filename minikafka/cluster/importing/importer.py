@@ -4,7 +4,6 @@ The brokers start as if they had run before: with registrations, metadata and lo
 """
 
 from collections.abc import Iterable, Sequence
-from typing import TypeAlias
 
 from msgspec.structs import replace
 
@@ -29,7 +28,7 @@ lazy from minikafka.cluster.importing.imported_logs import abort_open_transactio
 lazy from minikafka.cluster.importing.partition_directories import find_partitions
 lazy from minikafka.cluster.snapshots.restored_metadata import encode_metadata_snapshot, store_metadata
 
-ImportSource: TypeAlias = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
+type ImportSource = str | os.PathLike[str] | Sequence[str | os.PathLike[str]]
 
 IMPORT_CONFIG = {"offsets.retention.minutes": 2**31 - 1}
 """Keeps the old offsets of groups."""

@@ -7,7 +7,6 @@ around them (KIP-43).
 
 from collections.abc import Callable, Mapping
 from functools import partial
-from types import MappingProxyType
 
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import LENGTH, Connection, FrameHandler, ResponseSlot
@@ -42,7 +41,7 @@ _VERIFIES_FROM = "4.4"
 """The first release that needs an expected audience and issuer."""
 logger = BrokerLogger(__name__)
 
-_REQUESTS: Mapping[int, SaslRequest] = MappingProxyType(
+_REQUESTS: Mapping[int, SaslRequest] = frozendict(
     {
         ApiKey.API_VERSIONS: SaslRequest.API_VERSIONS,
         ApiKey.SASL_HANDSHAKE: SaslRequest.HANDSHAKE,

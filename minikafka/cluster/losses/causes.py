@@ -15,7 +15,7 @@ lazy from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
 lazy from minikafka.core.config.values import LogConfig
 
 Harm: TypeAlias = Literal["wiped", "damaged", "unflushed", "killed"]
-Harms: TypeAlias = Mapping["BrokerId", Mapping[Harm, int]]
+type Harms = Mapping["BrokerId", Mapping[Harm, int]]
 """For each broker, the number of the latest fault of each kind. The faults of a cluster are numbered from 1."""
 
 IN_SYNC: Offset = 2**63

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, override
 
 from minikafka import faults
 from minikafka.broker.event_history import EventHistory
@@ -32,7 +32,7 @@ lazy from minikafka.core.groups.committed_offsets import OffsetTable
 KEPT_BYTES_MAX = 64 << 20
 """The memory for the lost batches of a cluster. As much is read from the files of a disk that is about to fail."""
 
-SavedLosses: TypeAlias = Mapping[TopicPartition, "SavedPartition"]
+type SavedLosses = Mapping[TopicPartition, "SavedPartition"]
 
 
 class LossReport(NamedTuple):
@@ -128,6 +128,7 @@ class ClusterLosses(LeaderWatch):
 
     # --- what the brokers report ---
 
+    @override
     def on_led(self, partition: Partition) -> None:
         """Begin a leadership, and compare it with the former ones."""
         self.on_resigned(partition)
@@ -139,12 +140,14 @@ class ClusterLosses(LeaderWatch):
         self._leaderships[partition] = losses, leadership
         losses.on_led(leadership, leader)
 
+    @override
     def on_isr_changed(self, partition: Partition, isr: tuple[int, ...]) -> None:
         """Note which replicas are in sync."""
         if partition in self._leaderships and partition.leader is not None:
             losses, leadership = self._leaderships[partition]
             losses.on_isr_changed(leadership, isr, len(partition.leader.replicas))
 
+    @override
     def on_appended(self, partition: Partition, acks: int) -> None:
         """Note a promise. This is on the path of every Produce request."""
         known = self._leaderships.get(partition)
@@ -158,24 +161,29 @@ class ClusterLosses(LeaderWatch):
                 losses.on_appended(leadership, partition.log.last_appended_batch)
                 self.replay.on_appended(partition.log)
 
+    @override
     def on_offsets_loaded(self, partition: Partition, table: OffsetTable) -> None:
         """Follow the commits of a coordinator's groups."""
         self.replay.on_offsets_loaded(partition.topic_partition, table)
 
+    @override
     def on_resigned(self, partition: Partition) -> None:
         """End the replica's leadership, if it has one."""
         if partition in self._leaderships:
             losses, leadership = self._leaderships[partition]
             losses.on_ended(leadership)
 
+    @override
     def on_repair(self, partition: Partition) -> None:
         """Follow the holes of a replica."""
         self._losses_of(partition.topic_id, partition.topic_partition).on_repair(partition.log)
 
+    @override
     def on_hole_skipped(self, partition: Partition, end: Offset) -> None:
         """Count the records that a leader gives up."""
         self._losses_of(partition.topic_id, partition.topic_partition).on_hole_skipped(partition.log, end)
 
+    @override
     def on_closing(self, partitions: Iterable[Partition]) -> None:
         """Keep the batches of each latest leader until its successor starts."""
         for partition in partitions:
@@ -184,6 +192,7 @@ class ClusterLosses(LeaderWatch):
             if losses is not None and leadership is not None and leadership is losses.latest:
                 leadership.batches.keep_batches_in_memory()
 
+    @override
     def on_deleted(self, partition: Partition) -> None:
         """Forget a partition."""
         self._leaderships.pop(partition, None)

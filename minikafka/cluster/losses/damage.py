@@ -41,7 +41,7 @@ class Damage:
         """Find the leader's holes, and the placeholders and gaps that have stayed after a user gave up a hole."""
         if not self.offsets:
             return
-        pieces = [piece for part in self.offsets for piece in latest.batches.current_pieces(part.start, part.stop)]
+        pieces = [*latest.batches.current_pieces(part.start, part.stop) for part in self.offsets]
         if latest.log.config.has_compact_policy:
             blanks = NumberRanges(range(piece.start, piece.end) for piece in pieces if piece.is_placeholder)
         else:

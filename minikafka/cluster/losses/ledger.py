@@ -43,7 +43,7 @@ class Ledger:
         """Remove and return the records at these offsets."""
         if not any(ranges.values()):
             return []
-        removed = [part for lost in self.batches for part in lost.parts_in(ranges)]
+        removed = [*lost.parts_in(ranges) for lost in self.batches]
         self._replace_each(lambda lost: lost.parts_outside(ranges))
         return removed
 
@@ -67,7 +67,7 @@ class Ledger:
 
     def _replace_each(self, replace: Callable[[LostBatch], Iterable[LostBatch]]) -> None:
         former = self.batches
-        batches = [part for lost in former for part in replace(lost)]
+        batches = [*replace(lost) for lost in former]
         self._count_kept_bytes(kept_bytes(batches) - kept_bytes(former))
         self.batches = []
         self.offsets = {}

@@ -273,7 +273,7 @@ def _load_partition(stored: _Partition, config: LogConfig, *, keeps_list: bool) 
         # A hole still stops consumers, so it belongs to every run.
         unrepaired = _load_ranges(stored.unrepaired)
         holes = merge_by_epoch(awaited, {each.epoch: unrepaired for each in lost if each.cause.reason == "damaged"})
-        lost = [part for each in lost for part in each.parts_in(holes)]
+        lost = [*each.parts_in(holes) for each in lost]
         unmarked = [each for each in unmarked if not each.lost.is_hidden]
     latest = None
     if stored.leader is not None:
@@ -309,7 +309,7 @@ def _store_leader(latest: Leadership, room: _Room) -> _Leader:
         unreplicated_markers=log.producers.transactions.unreplicated,
         aborted=list(log.producers.transactions.aborted),
         weak_end=latest.weak_end,
-        batches=[each for part in endangered for each in room.take(latest.batches.read(part.start, part.stop))],
+        batches=[*room.take(latest.batches.read(part.start, part.stop)) for part in endangered],
     )
 
 

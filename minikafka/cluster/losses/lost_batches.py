@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.cluster.losses.causes import Cause
 from minikafka.cluster.losses.leader_log import LeaderLog, Piece
@@ -17,7 +17,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import decode_records
 
-RangesByEpoch: TypeAlias = Mapping[LeaderEpoch, NumberRanges]
+type RangesByEpoch = Mapping[LeaderEpoch, NumberRanges]
 
 
 class LostBatch(NamedTuple):
@@ -103,7 +103,7 @@ class Loss(NamedTuple):
 
     def records(self) -> list[Record]:
         """Return the records whose bytes were kept."""
-        return [record for batch in self.batches for record in batch.records(self.partition)]
+        return [*batch.records(self.partition) for batch in self.batches]
 
 
 def group_by_cause(partition: TopicPartition, batches: Iterable[LostBatch]) -> list[Loss]:

@@ -55,7 +55,7 @@ class LostRecords:
             raise RuntimeError(f'{problem}. For their offsets, call events.filter(kind="loss")')
         if report.unsettled:
             raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, _describe_unsettled(topic, report.unsettled))
-        return [record for loss in report.losses for record in loss.records()]
+        return [*loss.records() for loss in report.losses]
 
     def committed_by(self, record: Record) -> list[str]:
         """Return the sorted names of the groups that had committed past a record when it was lost.

@@ -142,8 +142,8 @@ class PartitionLosses:
             self._review_markers(self.latest)  # a new transaction can follow a missing abort marker
         if not self.follows_writes:
             return []
-        missing = [part for lost in self._ledger.batches for part in lost.parts_outside(self._damage.awaited)]
-        hidden = [part for lost in self._markers.hidden() for part in lost.parts_outside(self._ledger.offsets)]
+        missing = [*lost.parts_outside(self._damage.awaited) for lost in self._ledger.batches]
+        hidden = [*lost.parts_outside(self._ledger.offsets) for lost in self._markers.hidden()]
         return group_by_cause(self.partition, missing + hidden)
 
     @property
@@ -211,7 +211,7 @@ class PartitionLosses:
         for piece in latest.batches.current_pieces(former.shared_end(latest.log), latest.log.log_end_offset):
             if piece.batch is not None and not piece.batch.is_control:
                 self._ledger.on_appended(piece.batch)
-        return [part for lost in found for part in lost.parts_in(self._ledger.offsets)]
+        return [*lost.parts_in(self._ledger.offsets) for lost in found]
 
     def _count_as_lost(self, former: Leadership, latest: Leadership, missing: NumberRanges) -> list[LostBatch]:
         """Add the records at these offsets of a leader's log; return those that no copy can bring back."""
@@ -258,7 +258,7 @@ class PartitionLosses:
             max((lost.end for lost in returned if lost.cause.reason != "failover"), default=0),
             NumberRanges(range(lost.start, lost.end) for lost in returned if lost.cause.reason == "failover"),
         )
-        self._events.report_returned([part for lost in returned for part in lost.parts_outside(awaited)], latest)
+        self._events.report_returned([*lost.parts_outside(awaited) for lost in returned], latest)
         self._damage.forget_awaited(held)
 
     def _review_holes(self, latest: Leadership) -> None:

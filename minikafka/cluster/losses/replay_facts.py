@@ -8,7 +8,7 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.broker.ledgers import Restoration
 from minikafka.cluster.losses.group_offsets import GroupOffsets
@@ -44,7 +44,7 @@ class _AfterLoss(NamedTuple):
         return self._replace(writes=self.writes and self.writes.copy())
 
 
-SavedFacts: TypeAlias = Mapping["TopicPartition", GroupOffsets | _AfterLoss]
+type SavedFacts = Mapping["TopicPartition", GroupOffsets | _AfterLoss]
 
 
 class ReplayFacts:

@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property, partial
 from math import inf
-from typing import TypeAlias
 
 from minikafka.broker.clients.group_ledger import GROUPS_MAX
 from minikafka.broker.clients.group_progress import GroupProgress
@@ -21,7 +20,7 @@ REPORT_BYTES_MAX = 2 << 20
 """A wait and a report read no more of the gaps, unless they have found no record yet."""
 _CLIENT_IDS_MAX = 3
 
-ReadableCache: TypeAlias = dict[tuple[TopicId, int, Piece], list[Piece]]
+type ReadableCache = dict[tuple[TopicId, int, Piece], list[Piece]]
 """The records that ranges of logs have held, so that a wait reads each range once."""
 
 

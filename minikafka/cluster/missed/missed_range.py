@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, override
 
 from minikafka.core.base.words import format_offsets
 
@@ -77,5 +77,6 @@ class MissedRange:
         """The reason in words, which may change in any release."""
         return _CAUSES[self.reason]
 
+    @override
     def __str__(self) -> str:
         return f"{self.topic}-{self.partition} ({format_offsets(self.start_offset, self.end_offset)}): {self.cause}"

@@ -9,7 +9,7 @@ import math
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import partial
-from typing import Any
+from typing import Any, override
 from uuid import UUID
 
 import msgspec
@@ -243,14 +243,17 @@ class FileHosting(LocalHosting):
         fix = "free some space" if error.errno in (errno.ENOSPC, errno.EDQUOT) else "repair that"
         return f"cannot use {self._folder(broker)}: {error.strerror or error}; {fix}, and start again"
 
+    @override
     def directory_id(self, broker: int) -> UUID:
         """Return the id of the broker's data directory."""
         return self._open_directory(broker).id
 
+    @override
     def storage(self, broker: int) -> FileStorage:
         """Return the files of a broker."""
         return self._open_directory(broker).storage
 
+    @override
     def prepare_broker_environment(self, broker: int, listeners: ClusterListeners) -> BrokerEnvironment:
         """Return an environment in this process, with the broker's data directory."""
         directory = self._open_directory(broker)
@@ -261,6 +264,7 @@ class FileHosting(LocalHosting):
             is_from_files=broker in self._from_files,
         )
 
+    @override
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down, with its files as they are now."""
         if broker in self._halting:
@@ -273,15 +277,18 @@ class FileHosting(LocalHosting):
             self._from_files.add(broker)
         await super().restart(broker, fault)
 
+    @override
     def readable_disk(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the files of a broker for an observer; none if its directory could not be opened."""
         return self.storage(broker) if broker in self._open else MemoryStorage()
 
+    @override
     def _erase_disk(self, broker: int) -> None:
         self._erase_directory(broker)
         super()._erase_disk(broker)
         self._open_directory(broker)
 
+    @override
     def restore_disks(self, disks: Disks) -> None:
         """Copy imported logs to the empty data directories."""
         for broker, source in disks.storages.items():
@@ -291,6 +298,7 @@ class FileHosting(LocalHosting):
                     target.append(name, b"".join(source.read(name, 0, source.size(name))))
                     target.fsync(name)
 
+    @override
     async def close(self) -> None:
         """Close the files, and unlock the folder."""
         await asyncio.gather(*self._halting.values())

@@ -4,7 +4,7 @@ import asyncio
 import os
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from minikafka.cluster.open_services import first_failure
 from minikafka.cluster.polling import ConditionPoller, ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
@@ -44,6 +44,7 @@ class AsyncExistingCluster:
     def __init__(self, cluster: ExistingCluster) -> None:
         self._cluster = cluster
 
+    @override
     def __repr__(self) -> str:
         return wrapper_repr(self, "_cluster")
 
@@ -84,6 +85,7 @@ class _AwaitedClient:
     def __init__(self, client: Any) -> None:
         self._client = client
 
+    @override
     def __repr__(self) -> str:
         return "<Client of an existing cluster>"
 

@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
-from typing import Any, NoReturn, Self
+from typing import Any, NoReturn, Self, override
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
@@ -107,6 +107,7 @@ class ExistingCluster:
         self._kept = Usage()
         self._session_topics: set[str] = set()
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: f"at {self.bootstrap_server}")
 

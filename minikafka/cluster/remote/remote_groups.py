@@ -50,7 +50,7 @@ class SeenSubscriptions:
                 for former in [each for each in seen if each not in present and seen[each] & topics]:
                     del seen[former]
             seen[member.member_id] = topics
-        return {topic for member_id, topics in seen.items() if member_id in present for topic in topics}
+        return {*topics for member_id, topics in seen.items() if member_id in present}
 
     def group_work(self, name: str, topics: Sequence[str] | None) -> GroupWork:
         """Return a group with its offsets in `topics`, or in all topics that it is known to have subscribed to."""
@@ -58,7 +58,7 @@ class SeenSubscriptions:
         self.observe(group)
         if group.state == "Dead":
             return GroupWork(group)
-        seen = {topic for subscribed in self._topics.get(name, {}).values() for topic in subscribed}
+        seen = {*subscribed for subscribed in self._topics.get(name, {}).values()}
         return GroupWork(with_offsets(self._reader, group, seen, only=topics))
 
     def forget_all_but(self, groups: Collection[str]) -> None:

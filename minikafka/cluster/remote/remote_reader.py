@@ -119,7 +119,7 @@ class RemoteReader:
         elif any(partition.leader not in brokers for partition in offsets_topic.partitions):
             message = f"a partition of {OFFSETS_TOPIC} has no running leader"
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
-        groups = [group for broker in brokers for group in read_groups_of_coordinator(self, broker, members=members)]
+        groups = [*read_groups_of_coordinator(self, broker, members=members) for broker in brokers]
         return sorted(groups, key=lambda group: group.name)
 
     def group_names(self) -> set[str]:
@@ -144,9 +144,8 @@ class RemoteReader:
         """Return the committed records of a topic, ordered by partition and offset."""
         numbers = [state.number for state in self.topic(topic).partitions]
         return [
-            record
+            *self._run(self._client.read_all_records(topic, number, isolation))
             for number in (numbers if partition is None else [partition])
-            for record in self._run(self._client.read_all_records(topic, number, isolation))
         ]
 
     def record_finder(self) -> RecordFinder:

@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, override
 
 from minikafka.cluster.client.cluster_connections import RemoteBroker, RemoteCluster
 from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed
@@ -25,7 +25,7 @@ from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 lazy from minikafka.cluster.client.client_security import ClientSecurity
 
-Agreement: TypeAlias = Literal["none", "leaders", "replicas"]
+type Agreement = Literal["none", "leaders", "replicas"]
 """What the current brokers must agree on: nothing, the topics and their leaders, or also replicas and ISRs."""
 
 LOOKUPS = (ApiKey.METADATA, ApiKey.FIND_COORDINATOR, ApiKey.DESCRIBE_CONFIGS)
@@ -67,6 +67,7 @@ class SurveyedCluster(RemoteCluster):
         self._round_trip_s = 0.0
         self._probe_ended = asyncio.Event()
 
+    @override
     async def close(self) -> None:
         """End the unanswered lookups, and close all connections."""
         probes = list(self._probes)
@@ -75,6 +76,7 @@ class SurveyedCluster(RemoteCluster):
         await asyncio.gather(*probes, return_exceptions=True)
         await super().close()
 
+    @override
     async def send_admin_request(
         self, broker_id: int | None, key: ApiKey, shape: Shape, max_version: int | None
     ) -> Any:
@@ -83,6 +85,7 @@ class SurveyedCluster(RemoteCluster):
             return await self._request_from_any_broker(key, shape)
         return await super().send_admin_request(broker_id, key, shape, max_version)
 
+    @override
     async def _request_from_any_broker(self, key: ApiKey, shape: Shape) -> Any:
         if key not in LOOKUPS or not self.brokers:
             return await self._request_from_first_broker(key, shape)
@@ -211,6 +214,7 @@ class SurveyedCluster(RemoteCluster):
     def _is_still_silent(self, broker: int) -> bool:
         return broker in self._probes.values() and not self._may_wait(broker)
 
+    @override
     def _address(self, broker_id: int) -> tuple[str, int]:
         if broker_id in self.brokers or broker_id not in self._named:
             return super()._address(broker_id)

@@ -67,11 +67,10 @@ class ClientReport:
             if claim.question is not None and reading.first_offset == claim.question.offset
         }
         self._transactional_topics = {
-            topic
+            *connection.written_topics
             for client in clients
             for connection in client
             if connection.transactional_id is not None
-            for topic in connection.written_topics
         }
         # The cluster's own client needs no connection, and raises its errors in the test.
         own = [client[0] for client in clients if client[0].client_id == CLIENT_ID and not client[0].id]
@@ -112,7 +111,7 @@ class ClientReport:
         if memberships := self._memberships(client):
             group, member_id = list(memberships)[-1]
             return f"member {short_member_id(member_id)} of group {group}"
-        producers = [producer for connection in client for producer in connection.producers]
+        producers = [*connection.producers for connection in client]
         if producers:
             producer_id, epoch = max(producers)
             name = next((connection.transactional_id for connection in client if connection.transactional_id), None)
@@ -145,7 +144,7 @@ class ClientReport:
         """Describe the connections of one client id that have only prepared for work, if that can matter."""
         client_id = connections[0].client_id
         related = [connection for client in self._clients for connection in client if connection.client_id == client_id]
-        used = {topic for connection in related for topic in _topics_used_by(connection)}
+        used = {*_topics_used_by(connection) for connection in related}
         opened = [connection for connection in connections if connection.is_open]
         closed = [connection for connection in connections if not connection.is_open]
         if len(related) > len(closed):
@@ -194,10 +193,7 @@ class ClientReport:
             )
         # The history has no offsets of a call in this process, or of a fetch that a fault rule has refused.
         others = [
-            topic
-            for each in client
-            if not places and "Fetch" in each.last_requests
-            for topic in each.last_requests["Fetch"].topics
+            *each.last_requests["Fetch"].topics for each in client if not places and "Fetch" in each.last_requests
         ]
         return [
             f"fetched {name_some(names)}{outcome}" for outcome, names in ({"": others} if others else places).items()

@@ -115,9 +115,7 @@ def _find_arrivals(
             records = (
                 []
                 if log is None
-                else [
-                    each for batch in sample.batches(log, write.start, write.end) for each in sample.decode(log, batch)
-                ]
+                else [*sample.decode(log, batch) for batch in sample.batches(log, write.start, write.end)]
             )
             is_cleaned = is_compacted and len(records) < write.end - write.start
             is_readable = log is not None and write.end <= log.stable_end and sample.is_complete and not is_cleaned

@@ -83,12 +83,11 @@ def _group_names(brokers: Brokers) -> list[str]:
 def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
     image = brokers.view.commits.newest_image()
     all_clients = read_clients(brokers.clients, clients.records, {} if image is None else image.topic_names)
-    connections = [connection for client in all_clients for connection in client]
+    connections = [*client for client in all_clients]
     members = {
-        key
+        *runner.coordinator.group_and_member_ids()
         for node in brokers.nodes.values()
         for runner in node.broker.groups.all_runners()
-        for key in runner.coordinator.group_and_member_ids()
     }
     # A member whose coordinator is down or loading has not been removed.
     members.update(key for key, _ in clients.history.members() if clients.runner_of(key[0]) is None)

@@ -1,7 +1,6 @@
 """The lines of a summary about keys that are in more than one partition, and so have no order."""
 
 from collections.abc import Iterator, Sequence
-from typing import TypeAlias
 
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.duplicate_records import index_writes
@@ -14,7 +13,7 @@ from minikafka.core.base.ids import Offset
 from minikafka.core.base.words import format_client, format_count, format_list, name_some
 from minikafka.core.metadata.names import is_internal_topic
 
-_KeysOfBatch: TypeAlias = tuple[int, Offset, list[bytes]]
+type _KeysOfBatch = tuple[int, Offset, list[bytes]]
 """The partition, the last offset and the keys of a batch."""
 
 _LINES_MAX = 3

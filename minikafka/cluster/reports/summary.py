@@ -101,7 +101,7 @@ def format_cluster_summary(
         lines.append(f"groups may be missing: {groups_error}")
     for group in groups:
         lines += _format_group(group, (describe_members or _describe_assignments)(group))
-    lines += [line for topic in state.topics.values() if topic.internal for line in _format_internal_topic(topic)]
+    lines += [*_format_internal_topic(topic) for topic in state.topics.values() if topic.internal]
     return "\n".join(map(escape_control_characters, truncate_lines(lines, LINES_MAX)))
 
 

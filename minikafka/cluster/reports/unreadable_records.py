@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import override
 
 from minikafka.cluster.views.committed_logs import CommittedLogs
 from minikafka.cluster.views.replica_reading import CommittedLog
@@ -43,12 +44,13 @@ class UnreadableRecords:
     def total(cls, parts: Sequence[UnreadableRecords]) -> UnreadableRecords:
         """Return the sum of several partitions."""
         counts = sum((part.counts for part in parts), Counter[str]())
-        transactions = {name for part in parts for name in part.transactions}
+        transactions = {*part.transactions for part in parts}
         return cls(counts, transactions, all(part.is_exact for part in parts))
 
     def __bool__(self) -> bool:
         return bool(+self.counts or self.log_start or not self.is_exact)
 
+    @override
     def __str__(self) -> str:
         """Return the text that follows the number of readable records."""
         names = f" ({format_list(sorted(self.transactions)[:_NAMED_MAX])})" if self.transactions else ""

@@ -7,7 +7,7 @@ from asyncio.base_events import _ipaddr_info  # type: ignore[attr-defined]
 from collections.abc import Callable
 from concurrent.futures import Executor
 from functools import partial
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.net.descriptors import report_lack_of_descriptors
 from minikafka.cluster.runtime.seed_and_clock import monotonic_s
@@ -32,10 +32,12 @@ class UnpatchedEventLoop(SystemLoop):
 
     time = staticmethod(monotonic_s)
 
+    @override
     def default_exception_handler(self, context: dict[str, Any]) -> None:
         """Log an error that nothing has handled, outside the brokers' thread."""
         call_logging(partial(super().default_exception_handler, context))
 
+    @override
     def run_in_executor(  # type: ignore[override]  # without the types of the arguments
         self, executor: Executor | None, func: Callable[..., Any], *args: Any
     ) -> asyncio.Future[Any]:

@@ -1,7 +1,7 @@
 """The settings with which each Kafka client connects to a cluster."""
 
 from collections.abc import Callable, Mapping
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal
 lazy import ssl
 
 from msgspec import Struct
@@ -16,7 +16,7 @@ from minikafka.unpatched.files import Path
 _OAUTH = "OAUTHBEARER"
 _TOKEN_S = 3600
 
-ClientLibrary: TypeAlias = Literal["aiokafka", "confluent-kafka", "kafka-python", "java", "kafkajs"]
+type ClientLibrary = Literal["aiokafka", "confluent-kafka", "kafka-python", "java", "kafkajs"]
 
 
 class ConnectionDetails(Struct, frozen=True):

@@ -7,7 +7,6 @@ thus reaches every broker, and disappears when an administrator sets another pas
 
 import hashlib
 from collections.abc import Mapping
-from typing import TypeAlias
 
 from minikafka.cluster.local_requests import call_controller
 from minikafka.cluster.security.listener_logins import DEFAULT_USERS
@@ -27,7 +26,7 @@ _SALT_BYTES = 16
 _MARK = b"minikafka-start:"
 _APPLY_MS = 30_000
 
-_Credentials: TypeAlias = Mapping[tuple[str, int], ScramCredential]
+type _Credentials = Mapping[tuple[str, int], ScramCredential]
 """Credentials by user and by Kafka's number of their mechanism."""
 
 

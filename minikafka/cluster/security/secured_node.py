@@ -1,6 +1,6 @@
 """A node whose listeners have TLS or SASL, for clients or for other brokers."""
 
-from typing import Any
+from typing import Any, override
 
 from minikafka.broker.net.socket_server import Server
 from minikafka.cluster.listeners.secure_listener import SecureListener
@@ -21,6 +21,7 @@ class SecuredNode(Node):
         for listener in self._secure_listeners:
             listener.certified_names = security.certified_names.get(listener.name)
 
+    @override
     def _make_server(self, listener: ClientListener | None) -> Server:
         server = super()._make_server(listener)
         security = self._security
@@ -34,6 +35,7 @@ class SecuredNode(Node):
             self._secure_listeners.append(protection)
         return server
 
+    @override
     async def start(self) -> None:
         """Read the key sets, and start; see `Node.start`."""
         for listener in self._secure_listeners:

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
-from typing import Self
+from typing import Self, override
 
 from minikafka.cluster.open_services import before_kill, first_failure, is_open
 from minikafka.cluster.polling import ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
@@ -40,6 +40,7 @@ class AsyncService:
         if self._supervisor.template.uses("http"):
             raise ValueError("{http} needs the HTTP API, which this cluster lacks: call the cluster's methods instead")
 
+    @override
     def __repr__(self) -> str:
         return short_repr(self, lambda: self._supervisor.describe_state())  # noqa: PLW0108 - it may be missing
 
@@ -274,6 +275,7 @@ class Service:
     def __init__(self, host: ServiceHost, thread: LoopThread, command: object, env: object, cwd: object) -> None:
         self._service = AsyncService(_blocking_host(host, thread), command, env, cwd)
 
+    @override
     def __repr__(self) -> str:
         return wrapper_repr(self, "_service")
 

@@ -93,7 +93,7 @@ async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
         node.broker.metadata.starting_brokers.clear()
     with suppress(TimeoutError):
         await waits.wait_until(lambda: _are_running_replicas_in_sync(brokers), CATCH_UP_S)
-    runners = [runner for node in brokers.nodes.values() for runner in node.broker.groups.all_runners()]
+    runners = [*node.broker.groups.all_runners() for node in brokers.nodes.values()]
     with suppress(TimeoutError):  # until its log is committed again, a coordinator returns older offsets
         await waits.wait_until(lambda: not any(runner.has_uncommitted_past for runner in runners), CATCH_UP_S)
 

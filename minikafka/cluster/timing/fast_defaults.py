@@ -4,7 +4,6 @@ With Kafka's own defaults, nearly every test of a consumer or of a failure would
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from minikafka.core.base.arguments import require_one_of
 from minikafka.core.config.keys import ConfigInput
@@ -16,7 +15,7 @@ from minikafka.core.config.values import BROKER_KEYS, format_config_value
 # kafka-python joins before it has the metadata of its topics. It requests that metadata 100 ms
 # after its first metadata request (retry_backoff_ms), and would get an empty first assignment
 # after a shorter delay.
-_GROUPS_SOONER: Mapping[str, ConfigInput] = MappingProxyType(
+_GROUPS_SOONER: Mapping[str, ConfigInput] = frozendict(
     {
         "group.initial.rebalance.delay.ms": 120,
         "group.consumer.min.heartbeat.interval.ms": 100,

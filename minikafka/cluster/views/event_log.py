@@ -1,7 +1,7 @@
 """`cluster.events`: the history as tests read it."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import overload
+from typing import overload, override
 
 from minikafka.broker.event_history import EventHistory
 from minikafka.broker.event_text import format_timeline, merge_events
@@ -25,6 +25,7 @@ class EventLog(Sequence[Event]):
         """The number of older events that did not fit into the history."""
         return self._history.dropped
 
+    @override
     def __len__(self) -> int:
         return len(self._history.events)
 
@@ -34,13 +35,16 @@ class EventLog(Sequence[Event]):
     @overload
     def __getitem__(self, index: slice) -> list[Event]: ...
 
+    @override
     def __getitem__(self, index: int | slice) -> Event | list[Event]:
         return list(self)[index] if isinstance(index, slice) else self._history.events[index]
 
+    @override
     def __iter__(self) -> Iterator[Event]:
         # The brokers of a `Cluster` add events in another thread.
         return iter(tuple(self._history.events))
 
+    @override
     def __reversed__(self) -> Iterator[Event]:
         return reversed(tuple(self._history.events))
 
@@ -86,12 +90,14 @@ class EventLog(Sequence[Event]):
         """Remove all events that were recorded so far."""
         self._history.clear()
 
+    @override
     def __str__(self) -> str:
         lines = format_timeline(merge_events(self), self._history.start_ms or 0)
         if self.dropped:
             lines.insert(0, f"({format_count(self.dropped, 'older event')} dropped)")
         return "\n".join(lines) or "no events"
 
+    @override
     def __repr__(self) -> str:
         return f"<{format_count(len(self), 'event')}: print them to see a timeline>"
 
@@ -103,7 +109,7 @@ def _parse_kind_and_reason(kind: str | None, reason: str | None) -> tuple[str | 
     if kind is not None:
         kind = require_one_of("kind", kind, tuple(reasons))
     if reason is not None:
-        known = [word for name, words in reasons.items() if kind in (None, name) for word in words]
+        known = [*words for name, words in reasons.items() if kind in (None, name)]
         reason = require_one_of("reason", reason, tuple(dict.fromkeys(known)))
     return kind, reason
 

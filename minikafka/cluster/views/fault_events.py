@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import override
+
 from minikafka import faults
 from minikafka.core.base.events import Event, NodeEvent
 from minikafka.core.base.ids import TopicPartition
@@ -37,11 +39,13 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
     transactional_ids: tuple[str, ...] = ()
 
     @property
+    @override
     def kind(self) -> str:
         """The kind in `/v1/events`, which has names of their own for a cut and for its repair."""
         return self.reason if self.reason in ("partition", "heal") else "fault"
 
     @property
+    @override
     def brokers(self) -> tuple[int, ...]:
         """All brokers that the fault names."""
         return tuple(endpoint for endpoint in self.fault.endpoints if isinstance(endpoint, int))
@@ -58,6 +62,7 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
             roles.append(f"the coordinator of {_name_some(tuple(coordinated), 'other')}")
         return ", and ".join(roles)
 
+    @override
     def _describe(self) -> str:
         text = str(self.fault)
         roles = self.roles
@@ -74,6 +79,7 @@ class RuleFired(Event, frozen=True, kw_only=True):
     rule: FaultRule
     client_id: str | None
 
+    @override
     def _describe(self) -> str:
         return f"{self.rule!r} hit a request of {self.client_id or 'a client'} to broker {self.broker}"
 
@@ -131,9 +137,7 @@ def _describe_with_roles(view: ClusterView, fault: faults.Fault, victim: int) ->
         if partition.leader == victim
     ]
     groups = {group for runner in broker.groups.all_runners() for group, _ in runner.coordinator.group_and_member_ids()}
-    transactional_ids = [
-        name for runner in broker.transactions.all_runners() for name in runner.coordinator.metadata_by_id
-    ]
+    transactional_ids = [*runner.coordinator.metadata_by_id for runner in broker.transactions.all_runners()]
     return FaultInjected(
         reason=fault.name,
         fault=fault,

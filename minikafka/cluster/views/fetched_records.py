@@ -7,7 +7,7 @@ org.apache.kafka.clients.consumer.internals.CompletedFetch; KIP-98.
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import make_dataclass
 from itertools import chain
-from typing import Literal, TypeAlias, cast
+from typing import Literal, cast
 
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.arguments import require_one_of
@@ -16,7 +16,7 @@ from minikafka.core.records.batch import PREFIX_BYTES, Batch, split_batches
 from minikafka.core.records.record_parser import DecodedRecord, RecordFields, decode_record_fields, decode_records
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse, FetchRequest, FetchTopic
 
-Isolation: TypeAlias = Literal["read_uncommitted", "read_committed"]
+type Isolation = Literal["read_uncommitted", "read_committed"]
 _LEVELS: tuple[Isolation, ...] = ("read_committed", "read_uncommitted")
 ISOLATION_LEVELS: Mapping[str, int] = {"read_uncommitted": 0, "read_committed": 1}
 FETCH_VERSION = 12
@@ -67,7 +67,7 @@ def records_and_next_offset(
 ) -> tuple[list[Record], int]:
     """Return the records in the response for one partition, and the position after them."""
     batches, after = visible_batches_and_next_offset(result, position, isolation)
-    return [record for batch in batches for record in consumer_records(partition, batch, position)], after
+    return [*consumer_records(partition, batch, position) for batch in batches], after
 
 
 def visible_batches_and_next_offset(

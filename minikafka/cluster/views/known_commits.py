@@ -8,7 +8,7 @@ moment what the client was told.
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterator, Mapping
-from typing import NamedTuple, Protocol, TypeAlias
+from typing import NamedTuple, Protocol, override
 
 from minikafka.broker.event_history import ReplicaKnowledge
 from minikafka.broker.ledgers import Restoration
@@ -62,7 +62,7 @@ def epoch_ends(
     return {epoch: epoch_end for (epoch, _), epoch_end in zip(starts, ends, strict=False)}
 
 
-CommitPoints: TypeAlias = Mapping["TopicId", Mapping[int, Mapping[int, CommitPoint]]]
+type CommitPoints = Mapping["TopicId", Mapping[int, Mapping[int, CommitPoint]]]
 """The points of replicas that are no longer open, by topic id, partition and broker."""
 
 
@@ -89,6 +89,7 @@ class KnownCommits(ReplicaKnowledge):
         if logs:  # otherwise that process ended before it had opened any
             self._former_logs[broker_id] = logs
 
+    @override
     def take_former_log(self, broker_id: int, log: PartitionLog) -> PartitionLog | None:
         """Return, once, this log as the broker's former process has left it."""
         return self._former_logs.get(broker_id, {}).pop((log.topic_id, log.partition.partition), None)
@@ -129,6 +130,7 @@ class KnownCommits(ReplicaKnowledge):
         known = [(machine.high_watermark, machine.voter_set) for machine in machines]
         return max(filter(None, [*known, self._former_quorum]), key=lambda quorum: quorum[0], default=None)
 
+    @override
     def committed_end(self, log: LogOutline) -> Offset:
         """Return the end of the records in a log that any replica has seen committed."""
         return max([log.high_watermark, *(point.end_in(log) for point in self._points_of(log))])

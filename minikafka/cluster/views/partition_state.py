@@ -6,9 +6,9 @@ org.apache.kafka.clients.consumer.ConsumerRecord.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import Any, override
 
-MaybeNone: TypeAlias = Any
+type MaybeNone = Any
 """For a value that is None in rare cases, so that type checkers accept `crash(leader(…))`."""
 
 
@@ -72,6 +72,7 @@ class PartitionState:
     elr: tuple[int, ...]
     replica_states: Mapping[int, ReplicaState]
 
+    @override
     def __str__(self) -> str:
         leader = "none" if self.leader is None else f"b{self.leader}"
         isr = ",".join(str(broker) for broker in sorted(self.isr))

@@ -120,7 +120,7 @@ def describe_unassigned_partitions(group: Group, partition_counts: Mapping[str, 
 
     A classic leader that joins before it has its metadata assigns nothing, and rebalances again.
     """
-    assigned = {partition for member in group.members for partition in member.partitions}
+    assigned = {*member.partitions for member in group.members}
     partitions = (
         TopicPartition(topic, number) for topic in sorted(partition_counts) for number in range(partition_counts[topic])
     )

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Protocol
+from typing import Any, Protocol, override
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -130,6 +130,7 @@ class Group:
         """True if the group has members and no rebalance is under way."""
         return self.state == "Stable"
 
+    @override
     def __str__(self) -> str:
         members = format_count(len(self.members), "member")
         if self.kind != "share" and not self.offsets and not self.members:

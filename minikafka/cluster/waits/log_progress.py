@@ -8,7 +8,7 @@ changed: after a leader election, compaction, or the deletion of old records.
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from minikafka.cluster.polling import Unfinished, is_true
 from minikafka.cluster.views.fetched_records import consumer_records
@@ -106,10 +106,9 @@ class RecordsCondition:
     def records(self) -> list[Record]:
         """Return the records that the topic had when the condition held."""
         return [
-            record
+            *consumer_records(cursor.partition, batch, cursor.offsets.start)
             for cursor in self._cursors.values()
             for batch in cursor.batches
-            for record in consumer_records(cursor.partition, batch, cursor.offsets.start)
         ]
 
     def details(self) -> list[str]:
@@ -159,6 +158,7 @@ class MatchingRecordsCondition(RecordsCondition):
         self._where = where
         self._run_read = run_read
 
+    @override
     def __call__(self) -> str | None:
         """Test the new records; return None if enough of them match."""
         matches = self._count_matches(_MATCH_BYTES)
@@ -172,10 +172,12 @@ class MatchingRecordsCondition(RecordsCondition):
             return Unfinished(f"only {tested} of topic {self._topic!r} were tested so far, and {outcome}")
         return f"topic {self._topic!r} has {tested}, and {outcome}"
 
+    @override
     def records(self) -> list[Record]:
         """Return the records that matched when the condition held."""
-        return [record for cursor in self._cursors.values() for record in cursor.matches]
+        return [*cursor.matches for cursor in self._cursors.values()]
 
+    @override
     def details(self) -> list[str]:
         """Return the deletions and the last records of the topic, whether they match or not."""
         lines: list[str] = []
@@ -271,6 +273,7 @@ class RecordCount(NamedTuple):
     number: int
     is_exact: bool = True
 
+    @override
     def __str__(self) -> str:
         return ("" if self.is_exact else "at most ") + format_count(self.number, "record")
 

@@ -59,7 +59,7 @@ class ObservedCluster:
             self._view.node(coordinator)
         source = LocalGroups(self._logs)
         brokers = sorted(self._view.nodes) if coordinator is None else [coordinator]
-        groups = [group for broker in brokers for group in read_groups_of_coordinator(source, broker, members=members)]
+        groups = [*read_groups_of_coordinator(source, broker, members=members) for broker in brokers]
         return sorted(groups, key=lambda group: group.name)
 
     def require_coordinators_of_all_groups(self) -> None:
@@ -89,7 +89,7 @@ class ObservedCluster:
         if clients.members_with(Presence.CONNECTED, group) != list(group.members):
             return f"not all members of the group {name!r} have connected to its coordinator again, so one may be gone"
         image = self._view.image()
-        topics = {topic for topics in clients.subscriptions(group).values() for topic in topics}
+        topics = {*topics for topics in clients.subscriptions(group).values()}
         counts = {topic: len(image.topics[topic].partitions) for topic in topics if topic in image.topics}
         if (reason := describe_unassigned_partitions(group, counts)) is not None:
             return reason

@@ -6,7 +6,6 @@ org.apache.kafka.common.protocol.Errors.
 
 from collections.abc import Mapping
 from enum import IntEnum
-from types import MappingProxyType
 
 
 class ErrorCode(IntEnum):
@@ -191,7 +190,7 @@ RETRIABLE: frozenset[ErrorCode] = frozenset(
 """The error codes of a response after which a client may send the same request again."""
 
 
-DEFAULT_MESSAGES: Mapping[ErrorCode, str] = MappingProxyType(
+DEFAULT_MESSAGES: Mapping[ErrorCode, str] = frozendict(
     {
         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: "This server does not host this topic-partition.",
         ErrorCode.COORDINATOR_NOT_AVAILABLE: "The coordinator is not available.",

@@ -6,7 +6,7 @@ the words for each reason, and docs/reference/events.md lists every kind and rea
 """
 
 from collections.abc import Iterable
-from typing import ClassVar
+from typing import ClassVar, override
 
 from msgspec import Struct
 
@@ -64,6 +64,7 @@ class Event(Struct, frozen=True, kw_only=True):
     def _describe(self) -> str:
         raise NotImplementedError
 
+    @override
     def __str__(self) -> str:
         # Names of groups and clients can contain any character.
         return escape_control_characters(self._describe())
@@ -81,6 +82,7 @@ class NodeEvent(Event, frozen=True, kw_only=True):
 
     controllers: tuple[BrokerId, ...] = ()
 
+    @override
     def __str__(self) -> str:
         return name_controllers(super().__str__(), self.controllers)
 
@@ -99,10 +101,12 @@ class BrokerChanged(NodeEvent, frozen=True, kw_only=True):
     silence_ms: int = 0
 
     @property
+    @override
     def reveals_failure(self) -> bool:
         """True if the broker's session expired."""
         return self.reason == "heartbeat"
 
+    @override
     def _describe(self) -> str:
         return f"broker {self.broker} {reasons.describe_broker_change(self.reason, self.silence_ms)}"
 
@@ -121,6 +125,7 @@ class ControllerChanged(NodeEvent, frozen=True, kw_only=True):
     previous: BrokerId | None
     epoch: int
 
+    @override
     def _describe(self) -> str:
         change = f"broker {self.broker} became the controller (epoch {self.epoch})"
         if self.broker is None:
@@ -139,6 +144,7 @@ class TopicEvent(Event, frozen=True, kw_only=True):
     topic_id: str
 
     @property
+    @override
     def is_routine(self) -> bool:
         """True: this is never the consequence of a fault."""
         return True
@@ -150,6 +156,7 @@ class TopicAdded(TopicEvent, frozen=True, kw_only=True):
     _kind = "topic_created"
     partitions: int
 
+    @override
     def _describe(self) -> str:
         return f"topic {self.topic} was created with {format_count(self.partitions, 'partition')}"
 
@@ -159,6 +166,7 @@ class TopicDeleted(TopicEvent, frozen=True, kw_only=True):
 
     _kind = "topic_deleted"
 
+    @override
     def _describe(self) -> str:
         return f"topic {self.topic} was deleted"
 
@@ -177,10 +185,12 @@ class PartitionsAdded(Event, frozen=True, kw_only=True):
     previous: int
 
     @property
+    @override
     def is_routine(self) -> bool:
         """True: this is never the consequence of a fault."""
         return True
 
+    @override
     def _describe(self) -> str:
         return f"topic {self.topic} grew from {self.previous} to {self.partitions} partitions, so its keys can move"
 
@@ -199,6 +209,7 @@ class PartitionEvent(Event, frozen=True, kw_only=True):
         """Return the part of `detail` that is the same for all partitions with this cause."""
         return self.detail()
 
+    @override
     def _describe(self) -> str:
         return f"{self.topic}-{self.partition}: {self.detail()}"
 
@@ -219,15 +230,18 @@ class PartitionAdded(PartitionEvent, frozen=True, kw_only=True):
         return self.broker
 
     @property
+    @override
     def is_routine(self) -> bool:
         """True: this is never the consequence of a fault."""
         return True
 
+    @override
     def detail(self) -> str:
         """Return the replicas and the leader."""
         leader = "no leader" if self.broker is None else f"leader {self.broker}"
         return f"created with replicas {_ids(self.replicas)}, {leader} and ISR {_ids(self.isr)}"
 
+    @override
     def summary(self) -> str:
         """Return the number of replicas."""
         return f"created with {format_count(len(self.replicas), 'replica')} each"
@@ -241,10 +255,12 @@ class ReplicasChanged(PartitionEvent, frozen=True, kw_only=True):
     replicas: tuple[BrokerId, ...]
     previous: tuple[BrokerId, ...]
 
+    @override
     def detail(self) -> str:
         """Return the new and the former replicas."""
         return f"the replicas changed from {_ids(self.previous)} to {_ids(self.replicas)}"
 
+    @override
     def summary(self) -> str:
         """Return a text without brokers."""
         return "the replicas changed"
@@ -282,19 +298,23 @@ class IsrChanged(PartitionEvent, frozen=True, kw_only=True):
         return tuple(replica for replica in self.isr if replica not in self.previous)
 
     @property
+    @override
     def brokers(self) -> tuple[BrokerId, ...]:
         """The replicas that left or joined."""
         return (*self.left, *self.joined)
 
     @property
+    @override
     def reveals_failure(self) -> bool:
         """True if a follower has stopped fetching."""
         return self.reason == "lag"
 
+    @override
     def detail(self) -> str:
         """Return the change, the new ISR and the cause."""
         return self._describe_change(f" (now {_ids(self.isr)})")
 
+    @override
     def summary(self) -> str:
         """Return the change and the cause."""
         return self._describe_change("")
@@ -342,10 +362,12 @@ class LeaderChanged(PartitionEvent, frozen=True, kw_only=True):
         """The new leader, which is also `broker`."""
         return self.broker
 
+    @override
     def detail(self) -> str:
         """Return the leader, its epoch and the kind of election."""
         return self._describe_change(f" (epoch {self.leader_epoch})")
 
+    @override
     def summary(self) -> str:
         """Return the leader and the kind of election."""
         return self._describe_change("")
@@ -382,6 +404,7 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
     end_offset: Offset
     committed_count: int
 
+    @override
     def detail(self) -> str:
         """Return the lost offsets, and which of them were committed."""
         text = self._describe_loss(format_offsets(self.start_offset, self.end_offset))
@@ -392,6 +415,7 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
             return f"{text}; {format_offsets(self.start_offset, committed_end)} had been committed"
         return text if self.reason == "disk" else f"{text}, which the leader does not have"
 
+    @override
     def summary(self) -> str:
         """Return whether committed records were among them."""
         return self._describe_loss("committed records" if self.committed_count else "records")
@@ -427,15 +451,18 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
     is_hidden: bool = False
 
     @property
+    @override
     def reveals_failure(self) -> bool:
         """True: no record is lost while nothing is wrong."""
         return True
 
+    @override
     def detail(self) -> str:
         """Return the number of records, their offsets, the cause and the setting."""
         offsets = format_offsets(self.start_offset, self.end_offset)
         return self._describe_loss(f"{format_count(self.count, 'record')} at {offsets}", self.count)
 
+    @override
     def summary(self) -> str:
         """Return the cause and the setting."""
         return self._describe_loss("records", 2)
@@ -471,14 +498,17 @@ class RetentionApplied(PartitionEvent, frozen=True, kw_only=True):
     limit: int
 
     @property
+    @override
     def is_routine(self) -> bool:
         """True: this is never the consequence of a fault."""
         return True
 
+    @override
     def detail(self) -> str:
         """Return the deleted offsets and the config."""
         return self._describe_deletion(format_offsets(self.start_offset, self.end_offset))
 
+    @override
     def summary(self) -> str:
         """Return the config."""
         return self._describe_deletion("records")
@@ -498,6 +528,7 @@ class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
     client_id: str | None
     expected_sequence: int | None = None
 
+    @override
     def detail(self) -> str:
         """Return what the producer sent, and what became of it."""
         write = reasons.describe_unstored_write(self.reason, self.sequence, self.producer_epoch)
@@ -523,10 +554,12 @@ class BatchOvertaken(PartitionEvent, frozen=True, kw_only=True):
     error: str
     offset: Offset
 
+    @override
     def detail(self) -> str:
         """Return the refused records, and where the later ones begin."""
         return f"{self._describe_refusal(format_count(self.count, 'record'))}, from offset {self.offset} on"
 
+    @override
     def summary(self) -> str:
         """Return the client and the error."""
         return self._describe_refusal("records")
@@ -558,10 +591,12 @@ class RebalanceStarted(Event, frozen=True, kw_only=True):
     member_reason: str | None = None
 
     @property
+    @override
     def is_routine(self) -> bool:
         """False if a timeout or the coordinator triggered the rebalance."""
         return self.reason not in _REBALANCES_AFTER_FAILURES
 
+    @override
     def _describe(self) -> str:
         name = format_member(self.client_id, self.member_id) if self.member_id else self.client_id
         trigger = reasons.describe_rebalance_trigger(self.reason, f"member {name}" if name else "a member")
@@ -586,10 +621,12 @@ class CommitWentBack(Event, frozen=True, kw_only=True):
     member_id: str | None
 
     @property
+    @override
     def is_routine(self) -> bool:
         """True: it also follows a deliberate seek."""
         return True
 
+    @override
     def _describe(self) -> str:
         name = f"a transaction of {format_client(self.client_id)}"
         if self.member_id is not None:
@@ -607,6 +644,7 @@ class TransactionAborted(Event, frozen=True, kw_only=True):
     producer_id: ProducerId
     timeout_ms: int
 
+    @override
     def _describe(self) -> str:
         cause = reasons.describe_abort_cause(self.reason, self.timeout_ms)
         return f"transaction {self.transactional_id} of producer {self.producer_id} was aborted: {cause}"
@@ -623,6 +661,7 @@ class OffsetsExpired(Event, frozen=True, kw_only=True):
     reason: reasons.ExpiryReason
     partitions: tuple[TopicPartition, ...]
 
+    @override
     def _describe(self) -> str:
         count = len(self.partitions)
         places = format_list(self.partitions) if count <= _NAMED_MAX else format_count(count, "partition")
@@ -637,6 +676,7 @@ class TransactionalIdExpired(Event, frozen=True, kw_only=True):
     transactional_id: str
     producer_id: ProducerId
 
+    @override
     def _describe(self) -> str:
         owner = f"the transactional id {self.transactional_id} of producer {self.producer_id}"
         return f"{owner} {reasons.describe_expiry(self.reason)}"
@@ -662,6 +702,7 @@ class RaceLost(Event, frozen=True, kw_only=True):
         """What a client usually does about this race."""
         return reasons.describe_cure(self.reason)
 
+    @override
     def _describe(self) -> str:
         return f"client {self.client_id} lost a race: its {self.api} request saw {self.seen}"
 

@@ -7,7 +7,7 @@ hot path (docs/maintainers/design/0001).
 import uuid
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from functools import lru_cache
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias, override
 
 BrokerId: TypeAlias = int
 Offset: TypeAlias = int
@@ -37,6 +37,7 @@ class TopicPartition(NamedTuple):
     topic: str
     partition: int
 
+    @override
     def __str__(self) -> str:
         return f"{self.topic}-{self.partition}"
 

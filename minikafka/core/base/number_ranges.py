@@ -2,6 +2,7 @@
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
+from typing import override
 
 
 class NumberRanges:
@@ -28,6 +29,7 @@ class NumberRanges:
         """Return the numbers from `first` to before `end`."""
         return cls([range(first, end)])
 
+    @override
     def __repr__(self) -> str:
         return f"NumberRanges({list(self)})"
 

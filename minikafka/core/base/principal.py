@@ -3,6 +3,8 @@
 Counterpart: org.apache.kafka.common.security.auth.KafkaPrincipal.
 """
 
+from typing import override
+
 from msgspec import Struct
 
 USER_TYPE = "User"
@@ -17,6 +19,7 @@ class Principal(Struct, frozen=True):
     name: str
     type: str = USER_TYPE
 
+    @override
     def __str__(self) -> str:
         return f"{self.type}:{self.name}"
 
@@ -33,5 +36,6 @@ class ScramCredential(Struct, frozen=True):
     stored_key: bytes
     server_key: bytes
 
+    @override
     def __repr__(self) -> str:
         return f"ScramCredential({self.iterations} iterations)"

@@ -6,9 +6,8 @@ the numbers of the others.
 
 import random
 import uuid
-from typing import TypeAlias
 
-Generator: TypeAlias = random.Random
+type Generator = random.Random
 
 
 class Seeds:

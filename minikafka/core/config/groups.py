@@ -7,7 +7,6 @@ org.apache.kafka.coordinator.group.GroupConfig; KIP-848, KIP-932.
 import re
 from collections.abc import Mapping
 from functools import lru_cache
-from types import MappingProxyType
 
 from minikafka.core.config.brokers import BROKER_KEYS
 from minikafka.core.config.keys import ConfigError, ConfigValue, parse_config_key_table
@@ -55,7 +54,7 @@ _BY_DURATION = re.compile(r"by_duration:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?
 _UNITS_MS = (86_400_000, 3_600_000, 60_000, 1_000)
 _CACHED_COUNT = 64
 
-GROUP_SYNONYMS: Mapping[str, str] = MappingProxyType(
+GROUP_SYNONYMS: Mapping[str, str] = frozendict(
     {name: f"group.{name}" for name in GROUP_KEYS if f"group.{name}" in BROKER_KEYS}
     | {_ASSIGNOR: "group.streams.assignors"}
 )
@@ -98,7 +97,7 @@ def _resolve_group_config_cached(
         if isinstance(value, int) and high is not None:
             value = min(value, high)
         values[name] = value
-    return MappingProxyType(values)
+    return frozendict(values)
 
 
 def parse_reset_duration_ms(auto_offset_reset: str) -> int | None:

@@ -8,7 +8,6 @@ import math
 import re
 from collections.abc import Mapping
 from enum import Enum, IntEnum
-from types import MappingProxyType
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -246,4 +245,4 @@ def parse_config_key_table(table: str) -> Mapping[str, ConfigKey]:
             internal=mode.endswith("i"),
             valid=rule[0] if rule else "",
         )
-    return MappingProxyType(keys)
+    return frozendict(keys)

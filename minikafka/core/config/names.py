@@ -89,7 +89,7 @@ def mistaken_configs(names: Iterable[str]) -> list[str]:
     >>> mistaken_configs(["min.insync.replica", "retention.ms", "confluent.ssl.keystore.location", "broker.rack"])
     ['min.insync.replica', 'retention.ms']
     """
-    former = [name for removed in REMOVED_IN.values() for name in removed]
+    former = [*removed for removed in REMOVED_IN.values()]
     mistaken = []
     for name in names:
         if is_broker_config(name) or name in former or name in DYNAMIC_KEYS:

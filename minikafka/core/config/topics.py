@@ -9,7 +9,6 @@ rejects the topic configs that this release lacks.
 
 from collections.abc import Mapping
 from functools import cache
-from types import MappingProxyType
 
 from msgspec import Struct
 
@@ -129,7 +128,7 @@ _SYNONYMS: dict[str, tuple[Synonym, ...]] = {
     "remote.copy.lag.bytes": (Synonym("log.remote.copy.lag.bytes"),),
 }
 
-TOPIC_SYNONYMS: Mapping[str, tuple[Synonym, ...]] = MappingProxyType(_SYNONYMS)
+TOPIC_SYNONYMS: Mapping[str, tuple[Synonym, ...]] = frozendict(_SYNONYMS)
 """The broker configs of each topic config; the first one that is set is the default."""
 
 
@@ -139,6 +138,6 @@ def topic_config_keys(release: str) -> Mapping[str, ConfigKey]:
 
     internal.segment.bytes, with which tests get small segments, is in all of them.
     """
-    later = {name for since, names in _ADDED.items() if since > release for name in names}
+    later = {*names for since, names in _ADDED.items() if since > release}
     keys = {name: key for name, key in TOPIC_KEYS.items() if name not in later}
-    return MappingProxyType({**keys, **_BEFORE_4_0} if release < "4.0" else keys)
+    return frozendict({**keys, **_BEFORE_4_0} if release < "4.0" else keys)

@@ -6,11 +6,10 @@ threads and buffers of Kafka's brokers.
 
 import re
 from collections.abc import Iterable, Mapping
-from types import MappingProxyType
 
 from minikafka.core.config.brokers import BROKER_KEYS
 
-_PARTS: Mapping[str, str] = MappingProxyType(
+_PARTS: Mapping[str, str] = frozendict(
     {
         "tiered storage": """
             remote.* log.local.* log.remote.* follower.fetch.last.tiered.offset.enable

@@ -11,8 +11,7 @@ GroupCoordinatorConfig.
 
 from collections.abc import Callable, Mapping
 from functools import lru_cache
-from types import MappingProxyType
-from typing import Any
+from typing import Any, override
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -243,10 +242,12 @@ class BrokerConfig(Struct, frozen=True):
     release: str = NEWEST_RELEASE
     first_release: str | None = None
 
+    @override
     def __repr__(self) -> str:
         # The texts of `explicit` may be passwords.
         return f"BrokerConfig(node_id={self.node_id})"
 
+    @override
     def __hash__(self) -> int:
         return hash(frozenset(self.explicit.items()))
 
@@ -284,7 +285,7 @@ class BrokerConfig(Struct, frozen=True):
             value = key.parse(text)
             if key.attribute_name in values:
                 values[key.attribute_name] = value
-        config = cls(explicit=MappingProxyType(dict(explicit_configs)), release=release, **values)
+        config = cls(explicit=frozendict(explicit_configs), release=release, **values)
         config._check_consistency()
         return config
 

@@ -9,7 +9,6 @@ SimpleAssignor. KIP-848, KIP-932.
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -36,7 +35,7 @@ class GroupSpec(Struct, frozen=True):
     homogeneous: bool
 
 
-Assignor: TypeAlias = Callable[[GroupSpec], dict[str, Partitions]]
+type Assignor = Callable[[GroupSpec], dict[str, Partitions]]
 
 
 class _PartitionRanges:

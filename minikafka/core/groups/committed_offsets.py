@@ -7,7 +7,7 @@ KIP-447, KIP-496.
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -27,7 +27,7 @@ from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.streams_group import StreamsGroup
 
-_GroupWithOffsets: TypeAlias = ClassicGroup | ConsumerGroup | StreamsGroup
+type _GroupWithOffsets = ClassicGroup | ConsumerGroup | StreamsGroup
 
 
 class _Pending(NamedTuple):

@@ -59,7 +59,7 @@ def upgrade_to_consumer_group(table: GroupTable, classic: ClassicGroup, records:
     ]
     group_id = classic.group_id
     epoch = classic.generation_id
-    names = [name for member in members for name in member.topic_names]
+    names = [*member.topic_names for member in members]
     written: list[ConsumerRecord] = [member.metadata_record(group_id) for member in members]
     stored = StoredEpoch(epoch, subscribed_topics_hash(table.topics, dict.fromkeys(names)))
     written.append(GroupEpoch(group_id, stored))

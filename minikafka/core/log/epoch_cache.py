@@ -13,6 +13,7 @@ Rules of this file
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
+from typing import override
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, LeaderEpoch, Offset
@@ -104,5 +105,6 @@ class EpochCache:
         """Remove all epochs."""
         self.truncate_from_end(0)
 
+    @override
     def __repr__(self) -> str:
         return f"EpochCache({self.entries})"

@@ -100,7 +100,7 @@ from collections import deque
 from collections.abc import Iterable
 from copy import copy
 from enum import Enum
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, override
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_TIMESTAMP, Offset, ProducerId
@@ -124,7 +124,7 @@ class AppendOrigin(Enum):
     COORDINATOR = "coordinator"  # markers and offsets of transactions: without sequences
 
 
-_Kept: TypeAlias = tuple[int, int, Offset, Offset, int]
+type _Kept = tuple[int, int, Offset, Offset, int]
 
 
 class BatchMetadata(NamedTuple):
@@ -214,6 +214,7 @@ class ProducerEntry:
         if not self.batches:
             self.last_sequence = _NO_SEQUENCE
 
+    @override
     def __repr__(self) -> str:
         return (
             f"ProducerEntry(e{self.producer_epoch} c{self.coordinator_epoch}"
@@ -478,6 +479,7 @@ class ProducerStates:
             if verification.timestamp_ms <= last_ms:
                 del self.verifications[producer_id]
 
+    @override
     def __repr__(self) -> str:
         return f"ProducerStates({self.entries})"
 

@@ -1,6 +1,7 @@
 """The reading side of a partition's log. Counterpart: LocalLog.read."""
 
 from collections.abc import Iterator, Sequence
+from typing import override
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
 from minikafka.core.log.clean_shutdown import LogExtent
@@ -166,6 +167,7 @@ class ReadableLog:
         start = self.log_start_offset
         check_producers_match_batches(self.producers, batches, start, self.compaction_gaps_below)
 
+    @override
     def __repr__(self) -> str:
         return (
             f"PartitionLog({self.partition} {self.log_start_offset}..{self.log_end_offset}"

@@ -13,7 +13,6 @@ Rules of this file
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -34,7 +33,7 @@ _CHECKSUM = TopicPartition("crc32c:", 0)
 _COMPACTED_FILE = "compaction-checkpoint"
 _COMPACTED_FILE_OF_0_1 = "leader-epoch-checkpoint"
 
-_Epochs: TypeAlias = Sequence[tuple[LeaderEpoch, Offset]]
+type _Epochs = Sequence[tuple[LeaderEpoch, Offset]]
 
 
 class DiscardedTail(Struct, frozen=True):

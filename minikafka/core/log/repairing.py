@@ -153,7 +153,7 @@ class RepairableLog(ReadableLog):
         for hole in self.holes:
             if hole.start < offset < hole.end:
                 parts = (hole.start, offset), (offset, hole.end)
-                batches = [batch for part in parts for batch in placeholder_batches(*part, self.epochs)]
+                batches = [*placeholder_batches(*part, self.epochs) for part in parts]
                 self._write_batches_into_hole(hole, batches, hole.start)
 
     def _close_filled_holes(self) -> None:

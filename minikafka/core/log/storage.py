@@ -11,13 +11,13 @@ from array import array
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Sequence
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from minikafka.core.base.errors import BrokerBug
 
 __all__ = ["Buffer", "MemoryStorage", "Storage", "copy_bytes"]
 
-Buffer: TypeAlias = bytes | bytearray | memoryview
+type Buffer = bytes | bytearray | memoryview
 _PART_BYTES = 4 << 20
 
 

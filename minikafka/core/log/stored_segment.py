@@ -6,7 +6,7 @@ LogSegment.read, LogSegment.translateOffset.
 """
 
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_TIMESTAMP, Offset
@@ -71,6 +71,7 @@ class StoredSegment(Segment):
         self.has_gaps = False
 
     @property
+    @override
     def first_timestamp_ms(self) -> int:
         """The timestamp of the first batch, or -1."""
         if not self.size:
@@ -85,19 +86,23 @@ class StoredSegment(Segment):
         return self._first_timestamp_ms
 
     @property
+    @override
     def last_header(self) -> Batch | None:
         """The last batch, perhaps without its records; None if the segment is empty."""
         return self.batches[-1] if self.batches else self._last_header
 
     @property
+    @override
     def is_in_memory(self) -> bool:
         """True if no batch has to be read from the file."""
         return not self._start
 
+    @override
     def index_entry_before(self, offset: Offset) -> IndexEntry | None:
         """Return where in the file a search for `offset` can begin; None for its start. Reads no file."""
         return self._index.floor_entry(offset)
 
+    @override
     def append(self, batch: Batch) -> None:
         """Add a batch that is in the file; its offsets follow those of all others."""
         position = self.size
@@ -122,6 +127,7 @@ class StoredSegment(Segment):
         for entries in (self.batches, self._base_offsets, self._ends, self._max_timestamps):
             del entries[:count]
 
+    @override
     def close(self) -> None:
         """Release the memory of a segment that has left the log; it has no batches then."""
         self._truncations += 1
@@ -130,6 +136,7 @@ class StoredSegment(Segment):
         self._start_offset = self.base_offset
         self.truncate_from_batch_index(0)
 
+    @override
     def with_all_batches_in_memory(self) -> Segment:
         """Return a segment with the same batches, all of them in memory."""
         segment = Segment(self.name.rpartition("/")[0], self.base_offset)
@@ -137,6 +144,7 @@ class StoredSegment(Segment):
             segment.append(batch)
         return segment
 
+    @override
     def batches_from(self, offset: Offset) -> Iterator[Batch]:
         """Yield the batches from the one that contains `offset` on.
 
@@ -168,12 +176,14 @@ class StoredSegment(Segment):
             raise
         yield from self.batches_from(offset)
 
+    @override
     def batch_header_for_offset(self, offset: Offset) -> Batch | None:
         """Return the first batch that ends at or after `offset`, perhaps without its records."""
         if offset >= self._start_offset or not self._start:
             return super().batch_header_for_offset(offset)
         return next(self._read_batch_headers(self._locate_offset(offset).position, self.size))[1]
 
+    @override
     def file_position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
         if offset >= self._start_offset:
@@ -183,6 +193,7 @@ class StoredSegment(Segment):
         except DamagedRecords as damage:
             return damage.position
 
+    @override
     def read(self, offset: Offset, max_bytes: int, end_offset: Offset, at_least_one: bool) -> Slice:
         """Return whole batches, from the one that contains `offset` on; see `ReadableLog.read`.
 
@@ -208,6 +219,7 @@ class StoredSegment(Segment):
         more = super().read(self._start_offset, max_bytes - size, end_offset, at_least_one and not batches)
         return Slice(batches + more.batches, size + more.size)
 
+    @override
     def batches_since_timestamp(self, timestamp_ms: int) -> Iterator[Batch]:
         """Yield the batches from the first one with a record at or after `timestamp_ms`."""
         if self._start_timestamp_ms >= timestamp_ms:
@@ -218,11 +230,13 @@ class StoredSegment(Segment):
             return
         yield from super().batches_since_timestamp(timestamp_ms)
 
+    @override
     def check_undamaged_for_truncation(self, offset: Offset) -> None:
         """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
         for boundary in (offset - 1, offset):
             self._locate_offset(boundary, self.size)
 
+    @override
     def truncate_to(self, offset: Offset) -> None:
         """Remove the batches from `offset` on. Call `check_undamaged_for_truncation` first."""
         self._truncations += 1
@@ -252,10 +266,12 @@ class StoredSegment(Segment):
     # --- files ---
 
     @property
+    @override
     def file_names(self) -> tuple[str, ...]:
         """The names of the files of this segment; the log itself is the last one."""
         return tuple(self._file_name_with_suffix(suffix) for suffix in (*_INDEXES, ".txnindex", ".log"))
 
+    @override
     def save_indexes(self, *, is_closed: bool) -> None:
         """Write both indexes durably.
 

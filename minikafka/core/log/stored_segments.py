@@ -4,6 +4,8 @@ They have indexes, and recovery points from which a start reads the log. Counter
 LogSegments, ProducerStateManager.takeSnapshot.
 """
 
+from typing import override
+
 from minikafka.core.base.ids import Offset
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.log_memory import LogMemory
@@ -41,6 +43,7 @@ class StoredSegments(Segments):
         self._unread = (0, 0)
         super().__init__(storage, log_name, repair=repair)
 
+    @override
     def _load_from_storage(self) -> None:
         self.point = read_latest_recovery_point(self._storage, self._log_name)
         self._point_epochs = EpochCache(() if self.point is None else self.point.epochs)
@@ -53,6 +56,7 @@ class StoredSegments(Segments):
             offset = self.point.offset
             self._unread = (offset, self.items[self.segment_index_of(offset)].file_position_of(offset))
 
+    @override
     def delete_discarded_tails(self) -> None:
         """Remove the parts of the files that `lost` names, and indexes and points without records."""
         super().delete_discarded_tails()
@@ -60,6 +64,7 @@ class StoredSegments(Segments):
         delete_recovery_points(self._storage, self._log_name, end + 1)
         delete_orphan_indexes(self._storage, self._log_name, self._base_offsets)
 
+    @override
     def _reopen_segment(self, base_offset: Offset) -> Segment:
         segment = self._new_segment(base_offset)
         if self.point is not None:
@@ -68,23 +73,28 @@ class StoredSegments(Segments):
                 segment.load_from_stored_indexes(self.point.offset, self._point_epochs)
         return segment
 
+    @override
     def _new_segment(self, base_offset: Offset) -> StoredSegment:
         return StoredSegment(self._log_name, base_offset, self._storage, self._memory)
 
+    @override
     def recovery_point_before(self, offset: Offset) -> RecoveryPoint | None:
         """Return the last recovery point up to `offset`, or None."""
         return read_latest_recovery_point(self._storage, self._log_name, offset)
 
+    @override
     def _delete_recovery_points_beyond_end(self, end_offset: Offset) -> None:
         delete_recovery_points(self._storage, self._log_name, end_offset + 1)
         self._unread = min(self._unread, (end_offset, 0))
 
+    @override
     def delete_oldest_segments(self, count: int) -> None:
         """Delete the `count` oldest segments, and the recovery points in them."""
         super().delete_oldest_segments(count)
         if count and self.items:
             delete_recovery_points(self._storage, self._log_name, 0, self.items[0].base_offset - 1)
 
+    @override
     def restart_empty_at(self, base_offset: Offset) -> None:
         """Delete all segments and start one at `base_offset`."""
         delete_recovery_points(self._storage, self._log_name, 0)
@@ -92,11 +102,13 @@ class StoredSegments(Segments):
         super().restart_empty_at(base_offset)
 
     @property
+    @override
     def is_recovery_point_due(self) -> bool:
         """True if a new recovery point would save the next start enough reading."""
         return self._bytes_since_recovery_point > self._memory.unread_bytes_max // _LITTLE_PART
 
     @property
+    @override
     def bytes_to_next_recovery_point(self) -> int:
         """The number of bytes to append until the log needs another recovery point."""
         return max(0, self._memory.unread_bytes_max - self._bytes_since_recovery_point)
@@ -110,6 +122,7 @@ class StoredSegments(Segments):
             size = 0  # the segment is new
         return sum(segment.size for segment in self.items[index:]) - size
 
+    @override
     def save_recovery_point(self, epochs: EpochCache, producers: ProducerStates) -> None:
         """Write a recovery point at the log end offset; the caller has flushed the log."""
         offset = self.active.next_offset
@@ -122,6 +135,7 @@ class StoredSegments(Segments):
             delete_recovery_points(self._storage, self._log_name, last, last)
         self._unread = offset, self.active.size
 
+    @override
     def save_indexes(self, index: int, producers: ProducerStates) -> None:
         """Write the indexes of one segment durably."""
         segment = self.items[index]

@@ -10,6 +10,7 @@ a producer snapshot that the log has loaded.
 
 from bisect import bisect_left
 from collections.abc import Iterable
+from typing import override
 
 from minikafka.core.base.ids import Offset, ProducerId
 from minikafka.core.log.files.aborted_transactions import AbortedTransaction
@@ -142,5 +143,6 @@ class TransactionIndex:
         }
         self.first_unstable = min([*self.unreplicated, *self._open[:1], self._held])
 
+    @override
     def __repr__(self) -> str:
         return f"TransactionIndex(open={self._open} aborted={self.aborted})"

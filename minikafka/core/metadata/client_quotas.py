@@ -7,7 +7,6 @@ Brokers apply the quotas in `core/quotas/`.
 import ipaddress
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from types import MappingProxyType
 
 from msgspec import Struct
 
@@ -75,7 +74,7 @@ class _Quota(Struct, frozen=True):
 _WHOLE_WITHIN = 1e-6
 _LONG = _Quota("LONG", 2**63 - 1)
 _DOUBLE = _Quota("DOUBLE", 0)
-_OF_USERS: Mapping[str, _Quota] = MappingProxyType(
+_OF_USERS: Mapping[str, _Quota] = frozendict(
     {
         "producer_byte_rate": _LONG,
         "consumer_byte_rate": _LONG,
@@ -83,8 +82,8 @@ _OF_USERS: Mapping[str, _Quota] = MappingProxyType(
         "controller_mutation_rate": _DOUBLE,
     }
 )
-_OF_ADDRESSES: Mapping[str, _Quota] = MappingProxyType({"connection_creation_rate": _Quota("INT", 2**31 - 1)})
-_ENTITY_TYPES: Mapping[str, str] = MappingProxyType({"client-id": "client_id", "user": "user", "ip": "ip"})
+_OF_ADDRESSES: Mapping[str, _Quota] = frozendict({"connection_creation_rate": _Quota("INT", 2**31 - 1)})
+_ENTITY_TYPES: Mapping[str, str] = frozendict({"client-id": "client_id", "user": "user", "ip": "ip"})
 _HOST = re.compile(r"(?=.*[A-Za-z])[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?")
 
 

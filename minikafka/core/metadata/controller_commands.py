@@ -8,7 +8,6 @@ classes that QuorumController takes.
 import uuid
 from collections.abc import Callable
 from enum import IntEnum
-from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -302,7 +301,7 @@ class ProducerIdBlock(Struct, frozen=True):
     count: int
 
 
-Charge: TypeAlias = Callable[[int], None]
+type Charge = Callable[[int], None]
 """Counts created or deleted partitions; raises KafkaError above the client's quota (KIP-599)."""
 
 

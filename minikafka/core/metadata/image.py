@@ -8,6 +8,7 @@ MetadataDelta; KIP-500, KIP-631.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from typing import override
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -54,10 +55,12 @@ class _Cache(Struct, eq=False):
     client_metrics: Mapping[str, Mapping[str, str]] | None = None
     described_defaults: dict[str, ConfigEntry] = {}
 
+    @override
     def __eq__(self, other: object) -> bool:
         # All caches are equal: their content follows from the other fields of the image.
         return isinstance(other, _Cache)
 
+    @override
     def __hash__(self) -> int:
         return hash(_Cache)
 

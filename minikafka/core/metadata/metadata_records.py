@@ -12,7 +12,7 @@ import uuid
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from operator import attrgetter
-from typing import Any, TypeAlias, get_args
+from typing import Any, TypeAlias, get_args, override
 
 from msgspec import DecodeError, Struct, msgpack
 
@@ -189,6 +189,7 @@ class ScramCredentialSet(Struct, frozen=True):
     stored_key: bytes
     server_key: bytes
 
+    @override
     def __repr__(self) -> str:
         return f"ScramCredentialSet({self.user!r}, {self.mechanism})"
 

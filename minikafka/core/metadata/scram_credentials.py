@@ -7,7 +7,6 @@ org.apache.kafka.controller.ScramControlManager, ScramImage.
 import hashlib
 import hmac
 from collections.abc import Mapping, Sequence
-from types import MappingProxyType
 
 from msgspec import Struct
 from msgspec.structs import astuple
@@ -20,7 +19,7 @@ from minikafka.core.metadata.metadata_records import MetadataRecord, ScramCreden
 
 ITERATIONS_MIN = 4096
 ITERATIONS_MAX = 16_384
-_HASHES: Mapping[int, str] = MappingProxyType({1: "sha256", 2: "sha512"})
+_HASHES: Mapping[int, str] = frozendict({1: "sha256", 2: "sha512"})
 """The hash functions by Kafka's numbers of mechanisms."""
 
 

@@ -6,7 +6,6 @@ Pure. Counterpart: org.apache.kafka.raft.LeaderState. KIP-595, KIP-853; KAFKA-15
 
 import uuid
 from collections import deque
-from typing import TypeAlias
 
 from msgspec import Struct
 
@@ -14,7 +13,7 @@ from minikafka.core.base.ids import NO_OFFSET, NO_TIMESTAMP, BrokerId, Offset
 from minikafka.core.quorum.commit import CommitTracker, majority_count
 from minikafka.core.quorum.voters import VoterSet
 
-ReplicaKey: TypeAlias = tuple[BrokerId, uuid.UUID]
+type ReplicaKey = tuple[BrokerId, uuid.UUID]
 """Node id and directory id."""
 
 OBSERVER_SESSION_MS = 300_000

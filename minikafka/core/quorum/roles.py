@@ -7,7 +7,6 @@ prospective role).
 
 from collections.abc import Mapping
 from enum import Enum
-from types import MappingProxyType
 
 from minikafka.core.base.errors import BrokerBug
 
@@ -48,8 +47,8 @@ _OF_ONE_ROLE: Mapping[Role, dict[Cause, Role]] = {
     Role.RESIGNED: {},
     Role.FOLLOWER: {Cause.ELECTION_DUE: Role.PROSPECTIVE, Cause.LEADER_SILENT: Role.UNATTACHED},
 }
-TRANSITIONS: Mapping[Role, Mapping[Cause, Role]] = MappingProxyType(
-    {role: MappingProxyType(row | _OF_EVERY_ROLE) for role, row in _OF_ONE_ROLE.items()}
+TRANSITIONS: Mapping[Role, Mapping[Cause, Role]] = frozendict(
+    {role: frozendict(row | _OF_EVERY_ROLE) for role, row in _OF_ONE_ROLE.items()}
 )
 
 LEADER_UNKNOWN = (Role.UNATTACHED, Role.PROSPECTIVE, Role.CANDIDATE, Role.RESIGNED)

@@ -12,7 +12,7 @@ Rules of this file
 
 import uuid
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, BrokerId, Offset
@@ -66,12 +66,15 @@ class VoterSet:
     def __len__(self) -> int:
         return len(self._by_id)
 
+    @override
     def __eq__(self, other: object) -> bool:
         return isinstance(other, VoterSet) and self._by_id == other._by_id
 
+    @override
     def __hash__(self) -> int:
         return hash(tuple(self._by_id.values()))
 
+    @override
     def __repr__(self) -> str:
         return f"VoterSet{self.ids}"
 

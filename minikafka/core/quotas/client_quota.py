@@ -5,12 +5,11 @@ org.apache.kafka.server.quota. KIP-13, KIP-55, KIP-546.
 """
 
 from collections.abc import Callable, Mapping
-from typing import TypeAlias
 
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.quotas.quota_rate import Meter, Meters, QuotaRate, QuotaWindow, TokenBucket
 
-QuotaKey: TypeAlias = tuple[str, str]
+type QuotaKey = tuple[str, str]
 """User and client id of the requests that share a limit; "" for any."""
 
 

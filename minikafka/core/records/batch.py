@@ -14,7 +14,7 @@ import struct
 from collections.abc import Callable
 from importlib.machinery import PathFinder
 from importlib.util import find_spec, module_from_spec
-from typing import cast
+from typing import cast, override
 
 from msgspec import Struct
 
@@ -163,6 +163,7 @@ class Batch(Struct, eq=False, gc=False):
         """Wall-clock time from which compaction removes tombstones; None if not set yet."""
         return self.base_timestamp_ms if self.attributes & DELETE_HORIZON_BIT else None
 
+    @override
     def __repr__(self) -> str:
         return f"Batch({self.base_offset}..{self.last_offset} e{self.leader_epoch} {self.size} B)"
 

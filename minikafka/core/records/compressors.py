@@ -7,13 +7,13 @@ formats. Counterpart: org.apache.kafka.common.compress. KIP-110 (zstd).
 
 import struct
 from enum import IntEnum
-from typing import Protocol, TypeAlias, cast
+from typing import Protocol, cast
 
 lazy import cramjam
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
-_Bytes: TypeAlias = bytes | bytearray | memoryview
+type _Bytes = bytes | bytearray | memoryview
 
 BYTES_MAX = 64 << 20
 RATIO_MAX = 32

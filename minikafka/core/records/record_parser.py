@@ -6,7 +6,7 @@ Counterpart: org.apache.kafka.common.record.DefaultRecord.
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from math import inf
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset
@@ -45,12 +45,12 @@ class DecodedRecord(NamedTuple):
     headers: Sequence[tuple[str, bytes | None]] = ()
 
 
-RecordFields: TypeAlias = tuple[Offset, int, bytes | None, bytes | None, tuple[tuple[str, bytes | None], ...]]
+type RecordFields = tuple[Offset, int, bytes | None, bytes | None, tuple[tuple[str, bytes | None], ...]]
 """The fields of a `DecodedRecord` as a plain tuple, which is cheaper to make."""
 # A named tuple's constructor is a Python function, which would add a call for each record.
 _named = partial(tuple.__new__, DecodedRecord)
 
-RecordKey: TypeAlias = tuple[bytes | None, Offset, bool, int]
+type RecordKey = tuple[bytes | None, Offset, bool, int]
 """A record's key and offset, True for a tombstone, and its position in the decompressed body."""
 
 

@@ -6,7 +6,6 @@ org.apache.kafka.security.authorizer.AclEntry.
 
 from collections.abc import Mapping
 from enum import IntEnum
-from types import MappingProxyType
 
 from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 
@@ -51,7 +50,7 @@ class ResourceType(IntEnum):
 _O = Operation
 _T = ResourceType
 
-SUPPORTED_OPERATIONS: Mapping[ResourceType, tuple[Operation, ...]] = MappingProxyType(
+SUPPORTED_OPERATIONS: Mapping[ResourceType, tuple[Operation, ...]] = frozendict(
     {
         _T.TOPIC: (
             _O.READ,
@@ -80,7 +79,7 @@ SUPPORTED_OPERATIONS: Mapping[ResourceType, tuple[Operation, ...]] = MappingProx
 )
 """The operations that have a meaning for a resource of each type."""
 
-_ERRORS: Mapping[ResourceType, ErrorCode] = MappingProxyType(
+_ERRORS: Mapping[ResourceType, ErrorCode] = frozendict(
     {
         _T.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
         _T.GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
@@ -102,7 +101,7 @@ def operations_to_bit_field(operations: tuple[Operation, ...]) -> int:
     return sum(1 << operation for operation in operations)
 
 
-ALL_OPERATIONS: Mapping[ResourceType, int] = MappingProxyType(
+ALL_OPERATIONS: Mapping[ResourceType, int] = frozendict(
     {kind: operations_to_bit_field(operations) for kind, operations in SUPPORTED_OPERATIONS.items()}
 )
 """The bit field of all operations on a resource of each type."""

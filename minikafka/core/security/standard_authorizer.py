@@ -7,7 +7,6 @@ org.apache.kafka.server.authorizer.Authorizer; KIP-801.
 """
 
 from collections.abc import Callable, Mapping
-from types import MappingProxyType
 
 from minikafka.core.base.principal import Principal
 from minikafka.core.config.authorizer import AuthorizerConfig, authorizer_config
@@ -16,7 +15,7 @@ from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.security.host_patterns import format_address_like_java, host_matches
 
 _O = Operation
-_IMPLIED_BY: Mapping[int, tuple[Operation, ...]] = MappingProxyType(
+_IMPLIED_BY: Mapping[int, tuple[Operation, ...]] = frozendict(
     {
         _O.DESCRIBE: (_O.ALL, _O.DESCRIBE, _O.READ, _O.WRITE, _O.DELETE, _O.ALTER),
         _O.DESCRIBE_CONFIGS: (_O.ALL, _O.DESCRIBE_CONFIGS, _O.ALTER_CONFIGS),

@@ -16,7 +16,6 @@ Rules of this file
 
 from collections.abc import Iterable, Sequence
 from heapq import heappop, heappush
-from types import MappingProxyType
 from typing import NamedTuple
 
 from msgspec import Struct
@@ -27,7 +26,7 @@ from minikafka.core.shares.acquisition import AcquiredRecords, AcquireMode, Acqu
 from minikafka.core.shares.in_flight import NOBODY, InFlightBatch, InFlightRanges, RecordRange
 from minikafka.core.shares.state_batches import RecordState, StateBatch
 
-ACKNOWLEDGE_TYPES = MappingProxyType(
+ACKNOWLEDGE_TYPES = frozendict(
     {
         0: RecordState.ARCHIVED,  # a gap: there is no such record
         1: RecordState.ACKNOWLEDGED,

@@ -7,7 +7,7 @@ ShareUpdateKey, ShareUpdateValue. KIP-932.
 """
 
 import struct
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple, override
 
 from msgspec import Struct
 
@@ -40,6 +40,7 @@ class ShareKey(NamedTuple):
     topic_id: TopicId
     partition: int
 
+    @override
     def __str__(self) -> str:
         return f"{self.group_id}:{format_base64_uuid(self.topic_id)}:{self.partition}"
 
@@ -85,7 +86,7 @@ class ShareUpdate(Struct, frozen=True):
     value: StoredUpdate
 
 
-ShareRecord: TypeAlias = ShareSnapshot | ShareUpdate
+type ShareRecord = ShareSnapshot | ShareUpdate
 
 _BATCHES = array_of(converting_codec(tuple_of(LONG, LONG, BYTE, SHORT), tuple, StateBatch._make))
 # Records before Kafka 4.2 do not have the count.

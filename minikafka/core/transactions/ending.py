@@ -8,8 +8,6 @@ TransactionCoordinator.endTransaction, endTransactionWithTV1. KIP-98, KIP-890.
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
-from typing import TypeAlias
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId
@@ -29,9 +27,9 @@ _INVALID = ErrorCode.INVALID_TXN_STATE
 _BUSY = ErrorCode.CONCURRENT_TRANSACTIONS
 
 # By state and whether the request commits: the next state, or the error code of the response.
-_Table: TypeAlias = Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode]
+type _Table = Mapping[tuple[TransactionState, bool], TransactionState | ErrorCode]
 
-_V1: _Table = MappingProxyType(
+_V1: _Table = frozendict(
     {
         (_S.EMPTY, True): _INVALID,
         (_S.EMPTY, False): _INVALID,
@@ -44,7 +42,7 @@ _V1: _Table = MappingProxyType(
     }
 )
 # The same for version 2, if the request has the current epoch.
-_V2_CURRENT: _Table = MappingProxyType(
+_V2_CURRENT: _Table = frozendict(
     {
         **_V1,
         # A producer may abort if it is uncertain whether the transaction has begun.
@@ -57,7 +55,7 @@ _V2_CURRENT: _Table = MappingProxyType(
 )
 # The same for version 2, if the request has the previous epoch, which is valid only in these
 # states.
-_V2_RETRY: _Table = MappingProxyType({key: answer for key, answer in _V1.items() if key[0] >= _S.COMPLETE_COMMIT})
+_V2_RETRY: _Table = frozendict({key: answer for key, answer in _V1.items() if key[0] >= _S.COMPLETE_COMMIT})
 
 
 def end_transaction(

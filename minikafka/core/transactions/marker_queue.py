@@ -7,7 +7,6 @@ TransactionMarkerChannelManager, TransactionMarkerRequestCompletionHandler. KIP-
 
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
-from types import MappingProxyType
 
 from msgspec import Struct
 
@@ -54,7 +53,7 @@ class MarkerOutcome(Enum):
     """Another broker coordinates the transactional id now: send no more markers for it."""
 
 
-_OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = MappingProxyType(
+_OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = frozendict(
     {
         ErrorCode.NONE: MarkerOutcome.WRITTEN,
         ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT: MarkerOutcome.NEEDLESS,

@@ -7,7 +7,6 @@ TxnTransitMetadata. KIP-98, KIP-360, KIP-890.
 
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
-from types import MappingProxyType
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -48,7 +47,7 @@ PREPARED = (_S.PREPARE_COMMIT, _S.PREPARE_ABORT)
 ENDED = (_S.EMPTY, _S.COMPLETE_COMMIT, _S.COMPLETE_ABORT)
 """No transaction is ongoing: a new one may begin, and the id may expire."""
 
-PREVIOUS: Mapping[TransactionState, tuple[TransactionState, ...]] = MappingProxyType(
+PREVIOUS: Mapping[TransactionState, tuple[TransactionState, ...]] = frozendict(
     {
         _S.EMPTY: ENDED,
         _S.ONGOING: (_S.ONGOING, *ENDED),

@@ -4,7 +4,7 @@ Loading the schemas of the first messages between brokers would take a sixth of 
 """
 
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, override
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import ZERO_ID
@@ -25,6 +25,7 @@ class BrokerMessage:
         for name, value in shape.items():
             self.__dict__[name] = _wrap_field_for_attribute_access(name, value, build_entity)
 
+    @override
     def __repr__(self) -> str:
         return repr(self._build())
 

@@ -9,7 +9,7 @@ import struct
 from collections.abc import Callable, Iterable
 from functools import cache, lru_cache
 from struct import Struct
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -38,8 +38,8 @@ _RESPONSE_START = Struct(">ii")
 _FLEXIBLE_RESPONSE_START = Struct(">iib")
 _CORRELATION_ID = Struct(">i")
 
-_Decode: TypeAlias = Callable[[int, memoryview, int], tuple[Any, int]]
-_Encode: TypeAlias = Callable[[int, Any], list[Buffer]]
+type _Decode = Callable[[int, memoryview, int], tuple[Any, int]]
+type _Encode = Callable[[int, Any], list[Buffer]]
 
 _NEVER = 1 << 15  # above every 16-bit version
 # By API key: the first version with a flexible response header. A lookup per response is faster

@@ -17,7 +17,7 @@ lazy from kio.static import constants
 
 # kio's classes have no common base.
 EntityClass: TypeAlias = Any
-FieldType: TypeAlias = Any
+type FieldType = Any
 
 _PYTHON_TYPES: dict[str, Any] = {"string": str, "bool": bool}
 

@@ -9,7 +9,6 @@ A frame is a four-byte length followed by that many bytes. Counterpart: NetworkR
 """
 
 from struct import Struct
-from typing import TypeAlias
 from uuid import UUID
 
 from minikafka.core.base.ids import uuid_from_bytes
@@ -17,7 +16,7 @@ from minikafka.core.base.ids import uuid_from_bytes
 LENGTH_BYTES = 4
 # Kafka's default of socket.request.max.bytes.
 FRAME_BYTES_MAX = 104_857_600
-Buffer: TypeAlias = bytes | bytearray | memoryview
+type Buffer = bytes | bytearray | memoryview
 
 INT16 = Struct(">h")
 INT32 = Struct(">i")

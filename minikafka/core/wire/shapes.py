@@ -30,9 +30,9 @@ from minikafka.core.wire.schemas import (
 )
 from minikafka.core.wire.versions import SERVED, ApiKey
 
-Shape: TypeAlias = Mapping[str, object]
+type Shape = Mapping[str, object]
 
-_StructBuilder: TypeAlias = Callable[[Shape], Any]
+type _StructBuilder = Callable[[Shape], Any]
 _FieldConverter: TypeAlias = Callable[[Any], Any]
 
 # Fields of older versions that the newest served version lacks, by API key and path. A shape may

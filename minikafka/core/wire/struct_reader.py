@@ -32,7 +32,7 @@ from minikafka.core.wire.schemas import (
 )
 
 Reader: TypeAlias = Callable[[memoryview, int], tuple[Any, int]]
-_ElementsReader: TypeAlias = Callable[[memoryview, int, int], tuple[Any, int]]
+type _ElementsReader = Callable[[memoryview, int, int], tuple[Any, int]]
 """Also gets the number of elements."""
 
 

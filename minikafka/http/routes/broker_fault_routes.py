@@ -81,7 +81,7 @@ async def list_injectable_broker_faults(call: ApiRequest) -> dict[str, Any]:
     """Return each fault that every broker can have, and each of its modes."""
     # Most clusters have no TLS, and a new certificate without options breaks nothing.
     kinds = (k for k in cluster_faults() if issubclass(k, BrokerFault) and k is not RotateCertificate)
-    return {"faults": [action for kind in kinds for action in _web_console_actions_for_fault(kind)]}
+    return {"faults": [*_web_console_actions_for_fault(kind) for kind in kinds]}
 
 
 def _web_console_actions_for_fault(fault_class: type[Fault]) -> Iterator[dict[str, Any]]:

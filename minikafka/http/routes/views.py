@@ -157,7 +157,7 @@ def _topic_images(cluster: AsyncCluster) -> Mapping[str, TopicImage]:
 
 def _partition_images(cluster: AsyncCluster) -> list[PartitionImage]:
     topics = _topic_images(cluster).values()
-    return [partition for topic in topics for partition in topic.partitions]
+    return [*topic.partitions for topic in topics]
 
 
 def _describe_nodes(cluster: AsyncCluster, state: Overview, nodes: tuple[BrokerState, ...]) -> list[dict[str, Any]]:

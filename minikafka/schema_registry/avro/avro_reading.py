@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from datetime import date, timedelta
 from struct import pack, unpack
-from typing import Any, TypeAlias
+from typing import Any
 
 from minikafka.schema_registry.avro.avro_types import AvroType
 from minikafka.schema_registry.avro.avro_values import decode_bytes_or_decimal, name_branch_if_needed
@@ -18,7 +18,7 @@ from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 _STEPS_PER_VALUE = 2
 
-_Read: TypeAlias = Callable[[AvroType, ByteReader, int], Any]
+type _Read = Callable[[AvroType, ByteReader, int], Any]
 """Reads a value of one kind of type, given the number of records, arrays and maps around it.
 
 Its caller counts the work for the value, which saves a call for each one.

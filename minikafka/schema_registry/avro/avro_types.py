@@ -39,7 +39,7 @@ _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
 AvroTypes: TypeAlias = dict[str, "AvroType"]
 """Named types by their full names."""
 
-FindDefinition: TypeAlias = Callable[[Sequence[str]], Sequence[str]]
+type FindDefinition = Callable[[Sequence[str]], Sequence[str]]
 """Gets the full names that an undefined name can mean, and returns the schemas that define one of them."""
 
 

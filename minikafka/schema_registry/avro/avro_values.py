@@ -15,7 +15,7 @@ from decimal import Decimal
 from fractions import Fraction
 from functools import lru_cache
 from struct import pack
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, override
 from uuid import UUID
 
 import msgspec
@@ -113,6 +113,7 @@ class _Place(msgspec.Struct, gc=False):
             place = place.outer
         return "$" + "".join(reversed(steps))
 
+    @override
     def __str__(self) -> str:
         return f"the default of {self.path}" if self.form == "schema's default" else self.path
 

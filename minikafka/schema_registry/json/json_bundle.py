@@ -5,7 +5,7 @@ among them. So each file becomes a definition, and each `$ref` a pointer within 
 """
 
 from collections.abc import Callable
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 from urllib.parse import quote, urldefrag
 
 from minikafka.schema_registry.json.json_keywords import detect_draft_version
@@ -36,7 +36,7 @@ class FileReference(NamedTuple):
     file_uri: str
 
 
-FindFile: TypeAlias = Callable[[FileReference], SchemaFile | None]
+type FindFile = Callable[[FileReference], SchemaFile | None]
 
 
 def bundle_json_schema(main: SchemaFile, find_file: FindFile) -> Any:

@@ -211,7 +211,7 @@ def _message_literal_entries(value: Any) -> list[tuple[str, Any]]:
 def _merge_option_values(values: list[Any]) -> list[Any]:
     if not all(isinstance(value, ast.MessageLiteral) for value in values):
         return values[-1:]
-    return [build_message_literal([entry for value in values for entry in _message_literal_entries(value)])]
+    return [build_message_literal([*_message_literal_entries(value) for value in values])]
 
 
 def _normalize_number(text: str) -> str:

@@ -58,7 +58,7 @@ def _format_declarations_of_class[T](
 
 
 def _flatten_blocks(blocks: Iterable[list[str]]) -> list[str]:
-    return [line for block in blocks for line in block]
+    return [*block for block in blocks]
 
 
 def _format_block(head: str, *sections: Sequence[str]) -> list[str]:

@@ -10,12 +10,12 @@ import errno
 import os
 from collections.abc import Callable, Sequence
 from random import Random
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from minikafka.faults import CutFile, FailNext, Fault, LoseFile, Mend, PutFile, ReplaceDisk, Rot, SlowFsync
 lazy from minikafka.sim.engine.hosts import Host
 
-Buffer: TypeAlias = bytes | bytearray | memoryview
+type Buffer = bytes | bytearray | memoryview
 NS = 1_000_000_000
 _OPERATIONS = ("append", "read", "fsync", "truncate", "rename", "delete")
 

@@ -6,13 +6,14 @@ is first needed, because most futures are never in a set.
 """
 
 import asyncio
-from typing import Any
+from typing import Any, override
 
 
 class _Numbered:
     _number = 0  # not assigned yet: a loop counts from 1
     owner: str | None = None  # the host that is to blame if no code retrieves the exception
 
+    @override
     def __hash__(self) -> int:
         number = self._number
         if not number:
@@ -23,6 +24,7 @@ class _Numbered:
 class SimFuture(_Numbered, asyncio.Future[Any]):
     """A future numbered by its loop."""
 
+    @override
     def set_exception(self, exception: type | BaseException, /) -> None:
         """Let the future fail, and store on which host."""
         self.owner = self.get_loop().running_incarnation.host.name  # type: ignore[attr-defined]
@@ -38,6 +40,7 @@ class SimTask(_Numbered, asyncio.Task[Any]):
 
     keep_in: dict[int, SimTask] | None = None
 
+    @override
     def cancel(self, msg: Any = None) -> bool:
         """Cancel the task, unless it has ended."""
         # asyncio would mark the exception as retrieved, so a test's clean-up would hide its dead program.

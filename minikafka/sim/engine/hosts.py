@@ -10,7 +10,7 @@ import contextvars
 from asyncio import events
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import Any, Protocol
+from typing import Any, Protocol, override
 from weakref import WeakValueDictionary
 
 from minikafka.faults import Busy, ClockSkew, Crash, CrashMode, Endpoint, Exit, Pause, Restart, Resume, Signal
@@ -56,6 +56,7 @@ class SimHandle(events.TimerHandle):
         self._scheduled = False
         self.incarnation = incarnation
 
+    @override
     def cancel(self) -> None:
         """Cancel the callback."""
         if not self._cancelled:
@@ -202,6 +203,7 @@ class Host:
         self.incarnation = Incarnation(self, 1)
         self.program: Callable[[], Coroutine[Any, Any, Any]] | None = None
 
+    @override
     def __repr__(self) -> str:
         return f"<{self.name}>"
 

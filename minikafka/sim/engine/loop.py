@@ -20,7 +20,7 @@ from asyncio import base_events, current_task, sslproto
 from collections.abc import Callable, Coroutine, Generator
 from functools import partial
 from heapq import heapify, heappop, heappush
-from typing import Any, NoReturn
+from typing import Any, NoReturn, override
 
 from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.futures import SimFuture, SimTask
@@ -112,6 +112,7 @@ class SimLoop(base_events.BaseEventLoop):
 
     # --- clock ---------------------------------------------------------------------------
 
+    @override
     def time(self) -> float:
         """Return virtual seconds since the start, on the clock of the running host."""
         return (self.now_ns + self.lag_ns) / NS
@@ -159,6 +160,7 @@ class SimLoop(base_events.BaseEventLoop):
         self._numbers += 1
         return self._numbers
 
+    @override
     def create_task(
         self,
         coro: Generator[Any, None, Any] | Coroutine[Any, Any, Any],
@@ -184,6 +186,7 @@ class SimLoop(base_events.BaseEventLoop):
         owner.track_task(number, task)
         return task
 
+    @override
     def call_soon(self, callback: Callable[..., Any], *args: Any, context: contextvars.Context | None = None) -> Any:
         """Run `callback` on the host in `context`, by default the running one."""
         current = self.current
@@ -195,6 +198,7 @@ class SimLoop(base_events.BaseEventLoop):
             self._runnable.append(owner)
         return handle
 
+    @override
     def call_soon_threadsafe(
         self, callback: Callable[..., Any], *args: Any, context: contextvars.Context | None = None
     ) -> Any:
@@ -203,12 +207,14 @@ class SimLoop(base_events.BaseEventLoop):
             raise Unsupported("call_soon_threadsafe from a second thread")
         return self.call_soon(callback, *args, context=context)
 
+    @override
     def call_later(
         self, delay: float, callback: Callable[..., Any], *args: Any, context: contextvars.Context | None = None
     ) -> Any:
         """Run `callback` after `delay` virtual seconds plus `TIMER_SLACK_NS`."""
         return self._add_timer((self.now_ns + self.lag_ns) / NS + delay, callback, args, context)
 
+    @override
     def call_at(
         self, when: float, callback: Callable[..., Any], *args: Any, context: contextvars.Context | None = None
     ) -> Any:
@@ -353,6 +359,7 @@ class SimLoop(base_events.BaseEventLoop):
             self._fatal = error
         self._disturbed = True
 
+    @override
     def stop(self) -> None:
         """End the run after the running callback."""
         super().stop()
@@ -380,6 +387,7 @@ class SimLoop(base_events.BaseEventLoop):
         if isinstance(error, SimError):
             self.abort_run(error)
 
+    @override
     def close(self) -> None:
         """Drop everything that is scheduled."""
         self._timers.clear()
@@ -392,6 +400,7 @@ class SimLoop(base_events.BaseEventLoop):
 
     def _write_to_self(self) -> None: ...
 
+    @override
     def run_in_executor(self, executor: Any, func: Callable[..., Any], *args: Any) -> Any:
         """Run `func` in a callback: there are no threads."""
         future = self.create_future()
@@ -406,19 +415,23 @@ class SimLoop(base_events.BaseEventLoop):
         self.call_soon(call_and_resolve_future)
         return future
 
+    @override
     async def shutdown_default_executor(self, timeout: float | None = None) -> None:
         """Return at once: there is no executor."""
 
+    @override
     def add_signal_handler(self, sig: int, callback: Callable[..., Any], *args: Any) -> None:
         """Call `callback(*args)` if the running process gets the signal; see `Host.signal`."""
         self.running_incarnation.signal_handlers[sig] = (contextvars.copy_context(), callback, args)
 
+    @override
     def remove_signal_handler(self, sig: int) -> bool:
         """Remove the handler; return False if there was none."""
         return self.running_incarnation.signal_handlers.pop(sig, None) is not None
 
     # --- methods that take an address -------------------------------------------------------
 
+    @override
     async def getaddrinfo(self, host: Any, port: Any, **_: Any) -> Any:
         """Resolve the simulated name or address of a host.
 
@@ -427,14 +440,17 @@ class SimLoop(base_events.BaseEventLoop):
         """
         return self.network.getaddrinfo(host, port)
 
+    @override
     async def getnameinfo(self, sockaddr: Any, flags: int = 0) -> tuple[str, str]:
         """Return the simulated name of an address, and its port."""
         return self.network.name_of(sockaddr[0]), str(sockaddr[1])
 
+    @override
     async def sock_connect(self, sock: socket.socket, address: Any) -> None:
         """Store a socket's target for a later `create_connection(sock=...)` of aiohttp."""
         self.network.noted[sock] = address
 
+    @override
     async def create_connection(  # type: ignore[override]  # matches asyncio's overloads
         self,
         protocol_factory: Callable[[], Any],
@@ -484,6 +500,7 @@ class SimLoop(base_events.BaseEventLoop):
             raise
         return (tls._app_transport if ssl else transport), protocol
 
+    @override
     async def create_server(  # type: ignore[override]  # matches asyncio's overloads
         self,
         protocol_factory: Callable[[], Any],
@@ -526,10 +543,12 @@ class SimLoop(base_events.BaseEventLoop):
             await server.start_serving()
         return server
 
+    @override
     def remove_reader(self, fd: Any) -> bool:
         """Return False: there was no reader."""
         return False
 
+    @override
     def remove_writer(self, fd: Any) -> bool:
         """Return False: there was no writer."""
         return False

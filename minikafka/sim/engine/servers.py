@@ -7,12 +7,12 @@ import socket
 from asyncio import events
 from collections.abc import Callable
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any, override
 
 lazy from minikafka.sim.engine.hosts import Incarnation
 lazy from minikafka.sim.engine.transports import SimTransport
 
-Address: TypeAlias = tuple[str, int]
+type Address = tuple[str, int]
 
 
 class FakeSocket:
@@ -99,6 +99,7 @@ class SimServer(events.AbstractServer):
                 if not waiter.done():
                     waiter.set_result(None)
 
+    @override
     def close(self) -> None:
         """Stop listening and cancel `serve_forever`. Connections stay open."""
         if self._closed:
@@ -112,24 +113,29 @@ class SimServer(events.AbstractServer):
             self._serving_forever.cancel()
         self._wake_waiters_if_closed()
 
+    @override
     def close_clients(self) -> None:
         """Close the connections that it has accepted."""
         for transport in tuple(self._connections):
             transport.close()
 
+    @override
     def abort_clients(self) -> None:
         """Abort the connections that it has accepted."""
         for transport in tuple(self._connections):
             transport.abort()
 
+    @override
     def is_serving(self) -> bool:
         """Return True between `start_serving` and `close`."""
         return self._serving
 
+    @override
     def get_loop(self) -> Any:
         """Return the loop."""
         return self._loop
 
+    @override
     async def start_serving(self) -> None:
         """Accept connections.
 
@@ -140,6 +146,7 @@ class SimServer(events.AbstractServer):
             raise RuntimeError(f"server {self!r} is closed")
         self._serving = True
 
+    @override
     async def serve_forever(self) -> None:
         """Serve until cancelled or closed, then close."""
         if self._serving_forever is not None:
@@ -158,6 +165,7 @@ class SimServer(events.AbstractServer):
         finally:
             self._serving_forever = None
 
+    @override
     async def wait_closed(self) -> None:
         """Wait until the server is closed and has no connections."""
         if self._closed and not self._connections:
@@ -166,6 +174,7 @@ class SimServer(events.AbstractServer):
         self._waiters.append(waiter)
         await waiter
 
+    @override
     async def __aexit__(self, *_: object) -> None:
         self.close()
         await self.wait_closed()

@@ -7,7 +7,7 @@ time. So two runs with equal hashes had the same events.
 import hashlib
 from itertools import zip_longest
 from struct import Struct
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 _HEAD = Struct(">QI")
 
@@ -27,6 +27,7 @@ class TraceEvent(NamedTuple):
     text: str
     data: bytes = b""
 
+    @override
     def __str__(self) -> str:
         tail = f" {len(self.data)} bytes" if self.data else ""
         return f"{self.at_ns / 1e9:.6f} {self.kind} {self.text}{tail}"

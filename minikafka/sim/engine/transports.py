@@ -16,7 +16,7 @@ from asyncio import sslproto, transports
 from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, override
 
 from minikafka.faults import DropIdle
 from minikafka.sim.engine.hosts import NS, Incarnation, SimHandle
@@ -303,6 +303,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         if not waiter.done():
             waiter.set_result(None)
 
+    @override
     def set_protocol(self, protocol: Any) -> None:
         """Pass further data to another protocol."""
         self._protocol = protocol
@@ -310,10 +311,12 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         # OpenSSL has its own random source, so only the sizes of TLS writes are reproducible.
         self._tls = isinstance(protocol, sslproto.SSLProtocol)
 
+    @override
     def get_protocol(self) -> Any:
         """Return the protocol."""
         return self._protocol
 
+    @override
     def is_closing(self) -> bool:
         """Return True if the transport is closed or the connection lost."""
         return self._closing
@@ -323,10 +326,12 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
 
     # --- out ---------------------------------------------------------------------------------
 
+    @override
     def get_write_buffer_size(self) -> int:
         """Return how many bytes the kernel has not accepted."""
         return len(self.unsent)
 
+    @override
     def write(self, data: Any) -> None:
         """Send `data`. A closing or lost transport ignores it, as in asyncio."""
         if type(data) is not bytes and not isinstance(data, (bytes, bytearray, memoryview)):
@@ -361,14 +366,17 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._flush_write_buffer()
             self._maybe_pause_protocol()
 
+    @override
     def writelines(self, list_of_data: Iterable[bytes | bytearray | memoryview]) -> None:
         """Send the pieces as one write."""
         self.write(b"".join(list_of_data))
 
+    @override
     def can_write_eof(self) -> bool:
         """Return True."""
         return True
 
+    @override
     def write_eof(self) -> None:
         """Send the buffered data, then end this direction."""
         if not self._eof and not self._closing:
@@ -401,14 +409,17 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
 
     # --- in ----------------------------------------------------------------------------------
 
+    @override
     def is_reading(self) -> bool:
         """Return False if reading is paused or the transport is closing."""
         return self._reading and not self._closing
 
+    @override
     def pause_reading(self) -> None:
         """Leave incoming data in the kernel."""
         self._reading = False
 
+    @override
     def resume_reading(self) -> None:
         """Continue reading, in a separate callback."""
         if not self._reading and not self._closing:
@@ -489,6 +500,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
 
     # --- the end -----------------------------------------------------------------------------
 
+    @override
     def close(self) -> None:
         """Send the buffered data, then close."""
         if not self._closing:
@@ -496,6 +508,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             if not self.unsent:
                 self._call_soon(self._finish_close, None)
 
+    @override
     def abort(self) -> None:
         """Close now and drop data that the kernel has not accepted."""
         self._force_close(None)
@@ -560,6 +573,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         else:
             self._close_socket()
 
+    @override
     def get_extra_info(self, name: str, default: Any = None) -> Any:
         """Return an address or the socket; for "fault", the one that has ended the connection."""
         if name == "fault" and self.pipe.exceeds_idle_limit():

@@ -26,7 +26,7 @@ def newest_records_lost_in_compaction(
     Args:
         sources: the segments before the compaction.
     """
-    before = [batch for segment in sources for batch in segment.all_batches()]
+    before = [*segment.all_batches() for segment in sources]
     end = before[-1].next_offset if before else 0
     behind = [batch for batch in log.batches() if batch.base_offset >= end]
     aborted = _aborted_base_offsets([*before, *behind])

@@ -33,7 +33,7 @@ from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.streams_group import StreamsGroup, StreamsMember, StreamsMemberState
 from minikafka.core.groups.streams.streams_commands import StreamsHeartbeat
 
-PartitionOrTask: TypeAlias = tuple[TopicId | str, int]
+type PartitionOrTask = tuple[TopicId | str, int]
 """A partition of a topic, or an active task: a partition number of a subtopology."""
 Group: TypeAlias = ConsumerGroup | StreamsGroup
 _Member: TypeAlias = ConsumerMember | StreamsMember

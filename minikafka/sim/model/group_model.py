@@ -7,7 +7,6 @@ members got, and the state of each group after the coordinator's last step. The 
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, ConsumerHeartbeat, Heartbeat, JoinGroup, SyncGroup
@@ -21,7 +20,7 @@ from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.sim.model.consumer_group_model import ConsumerGroupModel
 lazy from minikafka.core.log.partition_log import PartitionLog
 
-GroupAndPartition: TypeAlias = tuple[str, TopicPartition]
+type GroupAndPartition = tuple[str, TopicPartition]
 """A group and a partition that it reads."""
 
 

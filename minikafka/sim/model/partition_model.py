@@ -7,7 +7,7 @@ import uuid
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from minikafka.core.base.ids import (
     CLUSTER_METADATA_TOPIC_ID,
@@ -41,7 +41,7 @@ LAST_KNOWN_LEADER = "last known leader"
 LAST_IN_SYNC_REPLICA = "last in-sync replica"
 """The reason for electing a replica that may have lost records in a cluster without ELR."""
 
-Key: TypeAlias = tuple[TopicId, int]
+type Key = tuple[TopicId, int]
 """A topic id and a partition number. A topic that is created again has other keys."""
 
 

@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import wraps
 from pathlib import Path
 from random import Random
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, override
 from unittest.mock import patch
 
 from minikafka.cluster.cluster import AsyncCluster
@@ -36,6 +36,7 @@ class FaultFunctionCall(NamedTuple):
     function: str
     seed: int
 
+    @override
     def __str__(self) -> str:
         return self.function.replace("_", " ")
 
@@ -46,6 +47,7 @@ class TimedFault(NamedTuple):
     seconds: float
     fault: Fault | FaultFunctionCall
 
+    @override
     def __str__(self) -> str:
         return f"{self.seconds:9.3f} s  {self.fault}"
 

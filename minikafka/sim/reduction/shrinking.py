@@ -101,7 +101,7 @@ def _split_into_chunks[T](items: Sequence[T], parts: int) -> list[Sequence[T]]:
 def _items_without_chunk[T](chunks: Sequence[Sequence[T]], index: int) -> Sequence[T]:
     """Return all items but those of one chunk, in their order."""
     kept = [chunk for number, chunk in enumerate(chunks) if number != index]
-    return [item for chunk in reversed(kept) for item in chunk]
+    return [*chunk for chunk in reversed(kept)]
 
 
 class NotRepeated(RuntimeError):
@@ -281,7 +281,7 @@ def _group_by_kind(faults: Sequence[RecordedFaultRun]) -> list[tuple[RecordedFau
 
 def _merge_by_time(groups: Sequence[tuple[RecordedFaultRun, ...]]) -> tuple[RecordedFaultRun, ...]:
     """Return all faults of some groups, ordered by time."""
-    faults = [fault for group in groups for fault in group]
+    faults = [*group for group in groups]
     return tuple(sorted(faults, key=lambda fault: fault.steps[0].seconds))
 
 

@@ -5,7 +5,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import MISSING, dataclass, fields, is_dataclass, replace
 from textwrap import wrap
-from typing import Any, ClassVar, NamedTuple, Self, TypeAlias
+from typing import Any, ClassVar, NamedTuple, Self, override
 
 from msgspec import structs
 
@@ -14,7 +14,7 @@ from minikafka.sim.reduction.recorded_faults import FaultFunctionCall, RecordedF
 
 WIDTH = 88
 _INDENT = "    "
-Edit: TypeAlias = Callable[[Any], "GeneratedTest | None"]
+type Edit = Callable[[Any], "GeneratedTest | None"]
 """Takes a test and returns a simpler one, or None if there is nothing to simplify."""
 
 _ABOUT_LINES = 4
@@ -42,6 +42,7 @@ class _Group(NamedTuple):
     parts: Sequence[tuple[str, _Source]]
     tail: str
 
+    @override
     def __str__(self) -> str:
         inner = ", ".join(f"{before}{part}" for before, part in self.parts)
         comma = "," if self.head == "(" and len(self.parts) == 1 else ""
@@ -103,7 +104,7 @@ def _wrap_lines(source: _Source, before: str, after: str, depth: int) -> list[st
     inner = ", ".join(f"{name}{part}" for name, part in source.parts)
     if is_call and len(indent) + len(_INDENT) + len(inner) <= WIDTH:
         return [first, f"{indent}{_INDENT}{inner}", last]
-    body = [line for name, part in source.parts for line in _wrap_lines(part, name, ",", depth + 1)]
+    body = [*_wrap_lines(part, name, ",", depth + 1) for name, part in source.parts]
     return [first, *body, last]
 
 
@@ -129,7 +130,7 @@ class GeneratedTest:
     @property
     def faults_in_time_order(self) -> list[TimedFault]:
         """The calls of all faults, in the order of their times."""
-        steps = [step for fault in self.faults for step in fault.steps]
+        steps = [*fault.steps for fault in self.faults]
         return sorted(steps, key=lambda step: step.seconds)
 
     @property

@@ -57,7 +57,7 @@ def _check_compaction_loses_or_restores_no_batch(event: CompactedLog) -> str | N
     segments = event.log.segments
     if event.chain is None:
         return None
-    batches = [batch for segment in segments for batch in segment.all_batches()]
+    batches = [*segment.all_batches() for segment in segments]
     actual = [batch.base_offset for batch in batches if not is_placeholder(batch)]
     expected = event.chain.uncompacted_offsets(segments[0].base_offset)
     if actual == expected:

@@ -7,7 +7,6 @@ elsewhere. docs/maintainers/invariants.md has the rules.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TypeAlias
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
@@ -21,7 +20,7 @@ from minikafka.sim.rules.subjects import Problem
 lazy from minikafka.broker.broker import Broker
 lazy from minikafka.sim.simulation import Simulation
 
-UnmetRule: TypeAlias = tuple[str, str]
+type UnmetRule = tuple[str, str]
 """The id of an unmet rule, and the reason."""
 
 _FETCH_TIMEOUTS = 2

@@ -69,7 +69,7 @@ def _check_truncated_records_are_kept_on_disk(replica: ReplicaEvent) -> str | No
     if disk is None or expected.internal or not removed:
         return None
     files = [disk.content(name) for name in disk.list(f"{DIRECTORY}/{expected.name}/")]
-    kept = [batch for content in files for batch in intact_batches(content)]
+    kept = [*intact_batches(content) for content in files]
     whole = {(b.base_offset, b.leader_epoch) for b in kept if not is_placeholder(b)}
     is_corrupt = sum(batch.size for batch in kept) < sum(map(len, files))
     if is_corrupt or whole - expected.entries.keys():  # no checksum covers offset and epoch

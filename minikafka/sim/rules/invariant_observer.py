@@ -160,7 +160,7 @@ class InvariantObserver:
     ) -> None:
         if batches:
             before = chain.end
-            entries = [entry for batch in batches for entry in partition_model.append_to_chain(chain, batch, source)]
+            entries = [*partition_model.append_to_chain(chain, batch, source) for batch in batches]
             self._run_checks("appended", self._build_replica_event(log, partition_model, chain, entries, before))
 
     def _hash_chain_of_leader(self, log: PartitionLog, partition_model: PartitionModel) -> BatchHashChain | None:

@@ -61,7 +61,7 @@ Hook: TypeAlias = Literal[
     "failed",
     "upkept",
 ]
-Check: TypeAlias = Callable[..., "str | None"]
+type Check = Callable[..., "str | None"]
 
 REGISTERED: dict[Hook, list[tuple[str, Check]]] = {hook: [] for hook in get_args(Hook)}
 """Name and function of each check, by the hook that calls it."""

@@ -5,14 +5,13 @@ skips changes that a broker applies together.
 """
 
 from collections.abc import Iterator
-from typing import TypeAlias
 
 from minikafka.core.base.ids import BrokerId, TopicPartition
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import ApplyEvent, register_check
 
-_Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, PartitionModel | None]
+type _Step = tuple[TopicPartition, PartitionImage, PartitionImage, PartitionModel | None]
 """The name of a partition, its old and its new state, and its model."""
 
 

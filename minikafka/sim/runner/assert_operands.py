@@ -9,14 +9,13 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from inspect import isclass, ismodule, isroutine
 from types import FrameType
-from typing import TypeAlias
 
 from minikafka.sim.assert_values import error_with_values
 from minikafka.sim.runner.value_difference import describe_difference
 
-Operand: TypeAlias = tuple[int, str]
+type Operand = tuple[int, str]
 """The number of an operand within its assert, and its source code."""
-Line: TypeAlias = tuple[str | Operand, ...]
+type Line = tuple[str | Operand, ...]
 
 _REPR_CHARACTERS_MAX = 100
 _operands: dict[FrameType, dict[int, object]] = {}

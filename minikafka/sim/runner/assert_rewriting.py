@@ -15,7 +15,7 @@ from importlib import metadata
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import PurePath
 from types import CodeType
-from typing import Any, TypedDict
+from typing import Any, TypedDict, override
 
 from minikafka.sim.runner.assert_syntax import rewrite_asserts
 
@@ -92,6 +92,7 @@ class _RewritingFinder:
 
 
 class _RewritingLoader(SourceFileLoader):
+    @override
     def get_code(self, fullname: str) -> CodeType | None:
         """Return the rewritten code. It is not cached, because an ordinary import would then find it."""
         source = self.get_data(self.path)

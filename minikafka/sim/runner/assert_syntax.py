@@ -5,7 +5,7 @@ rewriting does not: it evaluates a whole chained comparison, and can evaluate `:
 """
 
 import ast
-from typing import Any
+from typing import Any, override
 
 from minikafka.sim.runner import assert_operands
 from minikafka.sim.runner.assert_operands import Line, Operand
@@ -28,6 +28,7 @@ def rewrite_asserts(module: ast.Module) -> ast.Module:
 
 
 class _AssertReplacer(ast.NodeTransformer):
+    @override
     def visit_Assert(self, node: ast.Assert) -> ast.stmt:
         operands = _Operands()
         test, line = operands.wrap_condition(node.test)

@@ -8,7 +8,7 @@ import struct
 from collections import deque
 from collections.abc import Sequence
 from struct import Struct
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID
@@ -30,7 +30,7 @@ _LOOKED_AT_MAX = 20_000
 # the decoded message cannot be described.
 _DECODE_ERRORS = (FrameError, KafkaError, struct.error, ValueError, LookupError, TypeError, AttributeError)
 
-_Span: TypeAlias = tuple[bytes, int, int]
+type _Span = tuple[bytes, int, int]
 """A buffer, and the start and end of a frame in it."""
 
 

@@ -46,4 +46,4 @@ def _split_into_lines(value: object) -> list[str]:
         items = [*map(repr, value)]
     else:
         items = [pformat(value)]
-    return [line for item in items for line in item.splitlines()]
+    return [*item.splitlines() for item in items]

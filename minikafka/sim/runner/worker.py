@@ -34,7 +34,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from types import FrameType
-from typing import Any, NoReturn, TypeAlias
+from typing import Any, NoReturn
 
 from minikafka import system
 from minikafka.sim.engine.sim_errors import advice_for_failed_import
@@ -51,7 +51,7 @@ _GRACE_S = 5.0
 _processor_s = partial(time.process_time)
 """A run replaces the clocks that a module refers to, but not the one in this object."""
 
-OnProgress: TypeAlias = Callable[[int, str], None]
+type OnProgress = Callable[[int, str], None]
 """Gets a seed, and a text about its progress."""
 
 _senders: list[Callable[[bytes], object]] = []

@@ -18,7 +18,7 @@ Names for other modules:
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple
 
 from minikafka.broker.event_history import EventHistory
 from minikafka.core.base.errors import ErrorCode
@@ -39,7 +39,7 @@ from minikafka.sim.rules.invariants import (
 from minikafka.sim.rules.share_rules import ENDING_TYPES, share_acknowledgements
 lazy from minikafka.sim.engine.loop import SimLoop
 
-StepKind: TypeAlias = Literal[
+type StepKind = Literal[
     "stored",  # a leader appended records of a client; `name` is their transactional id, and `text`
     # is "marker" for the end of a transaction
     "copied",  # a follower appended records of its leader, `other`

@@ -46,7 +46,7 @@ def _describe_cut_links(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
     pairs = [tuple(sorted(pair, key=str)) for pair in cuts]
     left = dict.fromkeys(pairs)
     while left:
-        hosts = [host for pair in left for host in pair]
+        hosts = [*pair for pair in left]
         most = max(dict.fromkeys(hosts), key=hosts.count)
         own = [pair for pair in left if most in pair]
         others = [host for pair in own for host in pair if host != most]

@@ -7,7 +7,7 @@ prefers newer steps within a rank.
 
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
 from minikafka.core.base.story import STORY_LINES_MAX, Story, clip_text, format_timestamped_lines
@@ -15,7 +15,7 @@ from minikafka.faults import Crash, NetworkPartition, Pause, Restart, listed, na
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 
-StepRanker: TypeAlias = Callable[[ClusterStep], "int | None"]
+type StepRanker = Callable[[ClusterStep], "int | None"]
 
 _ENDS = ("killed", "power", "halted")
 _TEXT_MAX = 240

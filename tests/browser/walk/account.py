@@ -30,7 +30,7 @@ class Topic:
 
     @property
     def values(self) -> list[str]:
-        return [value for values in self.records for value in values]
+        return [*values for values in self.records]
 
     @property
     def readable(self) -> list[list[str]]:

@@ -100,7 +100,7 @@ class Server:
         if listing.status_code == httpx.codes.SERVICE_UNAVAILABLE:
             return State(brokers, controllers, None, [])
         topics = [self.ask("GET", f"topics/{topic['name']}") for topic in listing.raise_for_status().json()["topics"]]
-        internal = [partition for topic in topics if topic["internal"] for partition in topic["partitions"]]
+        internal = [*topic["partitions"] for topic in topics if topic["internal"]]
         return State(brokers, controllers, {each["name"]: each for each in topics if not each["internal"]}, internal)
 
     def search(self, topic: str) -> dict[str, Any]:

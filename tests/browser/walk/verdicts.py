@@ -68,7 +68,7 @@ def judge_any_view(tab: Tab, state: State) -> Iterator[str]:
     controller = next((node["id"] for node in state.brokers + state.controllers if node["controller"]), "none")
     expected = ["live", f"Controller {controller}", f"Brokers {up}/{len(state.brokers)} up"]
     if state.topics is not None:
-        partitions = [partition for topic in state.topics.values() for partition in topic["partitions"]]
+        partitions = [*topic["partitions"] for topic in state.topics.values()]
         partitions += state.internal_partitions
         expected += [
             f"Partitions {len(partitions)}",
@@ -166,7 +166,7 @@ def judge_search(found: dict[str, Any], topic: Topic) -> Iterator[str]:
 def judge_follow(tab: Tab, found: dict[str, Any] | None, topic: Topic | None) -> Iterator[str]:
     """Compare the rows of Follow with the account, and with a fresh search if one is possible."""
     rows = tab.records()
-    known = [] if topic is None else [value for values in topic.readable for value in values]
+    known = [] if topic is None else [*values for values in topic.readable]
     if strangers := [row for row in rows if row[2] not in known or SEARCH not in row[2] or rows.count(row) > 1]:
         yield f"Follow lists {strangers}, which the topic does not have, or not that often"
     if found is None:

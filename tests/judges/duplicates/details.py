@@ -35,10 +35,10 @@ def check_handovers(claim, handovers):
     formers, successors = claim.members
     named = [each for each in handovers if names_handover(claim, each)]
     return _first_mistake(
-        too_many_offsets=claim.places <= {place for each in handovers for place in each.again},
+        too_many_offsets=claim.places <= {*each.again for each in handovers},
         too_few_offsets=claim.find("shortened") or all(each.twice <= claim.places for each in named),
         the_former_member=_are_among(formers, [each.member for each in handovers]),
-        the_successor=_are_among(successors, [member for each in handovers for member in each.successors]),
+        the_successor=_are_among(successors, [*each.successors for each in handovers]),
     )
 
 

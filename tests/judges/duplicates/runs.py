@@ -54,7 +54,7 @@ async def _play(seed, plan, cluster, clients):
             stages += [Stage(cluster, clients, plan, part, Random(f"{part.topic} {seed}")) for part in parts]
             await _play_phase(stages[-len(parts) :])
         await asyncio.sleep(0.3)
-        verdict.judge([stage.topic for stage in stages], [group for stage in stages for group in stage.groups])
+        verdict.judge([stage.topic for stage in stages], [*stage.groups for stage in stages])
     except NoRestError as error:
         verdict.gaps.append(f"no rest: {error}")
         verdict.counts["runs that ended early, because a client did not come to rest"] += 1

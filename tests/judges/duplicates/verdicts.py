@@ -219,6 +219,6 @@ class Verdict:
     def _has_library_committed(self, event):
         """kafka-go can commit an old offset in a rebalance. Only its requests show that."""
         requests = self.cluster.requests.filter(api="OffsetCommit", topic=event.topic)
-        commits = [each for own in requests if own.request.group_id == event.group for each in own.partitions]
+        commits = [*own.partitions for own in requests if own.request.group_id == event.group]
         offsets = [each.start_offset for each in commits if each.partition == event.partition]
         return (event.previous, event.offset) in pairwise(offsets)

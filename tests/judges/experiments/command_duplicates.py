@@ -111,7 +111,7 @@ def draw_tables(seed):
         "cluster": {"controllers": 1, "config": TIMEOUTS},
         "topics": {"orders": {"partitions": pick([1, 1, 3]), "records": pick([0, 20])}},
         "producers": [{"topic": "orders", "command": command_of(language, style, values)}, *beside],
-        "faults": [step for name in faults for step in FAULTS[name]],
+        "faults": [*FAULTS[name] for name in faults],
     }
 
 

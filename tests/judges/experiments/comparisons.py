@@ -158,7 +158,7 @@ def judge_in_virtual_time() -> int:
     detected = sum(verdict == order for verdict, order in verdicts)
     wrong = sum(verdict in ("higher", "lower") for verdict, _ in verdicts) - detected
     print(f"{detected} of {len(PAIRS)} orders were detected, and {wrong} were wrong", flush=True)
-    comparisons = [comparison for pair in PAIRS.values() for comparison in compare_with_itself(pair)]
+    comparisons = [*compare_with_itself(pair) for pair in PAIRS.values()]
     claims = [c.sentence for c in comparisons if any(f.verdict in ("higher", "lower") for f in c.figures.values())]
     print(*claims, f"{len(claims)} of {len(comparisons)} comparisons of a row with itself claim a difference", sep="\n")
     return int(wrong > 0 or len(claims) > FALSE_CLAIMS_MAX)

@@ -405,7 +405,7 @@ class _Claim:
                 if broker == int(one)
             )
         requests = self._truth._requests_between(one, sample.at_s - 1, sample.at_s)
-        work = {api for apis in _WORK.values() for api in apis}
+        work = {*apis for apis in _WORK.values()}
         return not any(r.broker == int(other) and r.api in work and not r.errors for r in requests)
 
 

@@ -131,8 +131,8 @@ class FolderStory:
         self.counts["comparisons"] += 1
         losses = self._losses(cluster)
         listed = {record.value for loss in losses for record in loss.records()}
-        batches = [batch for loss in losses for batch in loss.batches]
-        unknown = {offset for batch in batches if batch.batch is None for offset in range(batch.start, batch.end)}
+        batches = [*loss.batches for loss in losses]
+        unknown = {*range(batch.start, batch.end) for batch in batches if batch.batch is None}
         stored = {record.value for record in cluster.records(TOPIC, isolation="read_uncommitted")}
         readable = {record.value for record in cluster.records(TOPIC)}
         self.counts.update(f"reason {loss.event.reason}" for loss in losses)

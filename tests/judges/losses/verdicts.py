@@ -67,11 +67,7 @@ class Verdict:
             return False
         listed = [(loss.event.reason, record) for loss in report.losses for record in loss.records()]
         unknown = {
-            offset
-            for loss in report.losses
-            for batch in loss.batches
-            if batch.batch is None
-            for offset in range(batch.start, batch.end)
+            *range(batch.start, batch.end) for loss in report.losses for batch in loss.batches if batch.batch is None
         }
         self.counts = Counter(comparisons=self.counts["comparisons"] + 1)
         self.counts["offsets without content"] = len(unknown)
@@ -159,9 +155,9 @@ class Verdict:
 
     def _check_with_model(self, model, listed, unknown, stored):
         """The model has the offsets of the committed batches that were lost, also if they have returned."""
-        lost = {offset for start, end in model.lost for offset in range(start, end)}
+        lost = {*range(start, end) for start, end in model.lost}
         hidden = brokers_of(self.cluster).losses.report(TOPIC).losses
-        hidden = [record for loss in hidden if loss.event.is_hidden for record in loss.records()]
+        hidden = [*loss.records() for loss in hidden if loss.event.is_hidden]
         for reason, record in listed:
             is_hidden = record in hidden  # the model knows only batches that have left the log
             if reason not in ("failover", "damaged") and record.offset not in lost and not is_hidden:

@@ -5,11 +5,11 @@ import threading
 from collections.abc import Coroutine, Mapping
 from contextlib import suppress
 from functools import partial
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, override
 
 from tests.judges.verdicts.design import Design
 
-Offsets: TypeAlias = Mapping[tuple[str, int], int]
+type Offsets = Mapping[tuple[str, int], int]
 GROUP = "billing"
 POLL_MS = 100
 POLL_INTERVAL_S = 6
@@ -97,6 +97,7 @@ class Confluent(Client):
     def _on_lost(self, *_: object) -> None:
         self.has_lost_partitions = True
 
+    @override
     def poll(self, count_max: int) -> list[Order]:
         """Take single messages, because `consume` can mix those of two generations."""
         orders: list[Order] = []
@@ -110,6 +111,7 @@ class Confluent(Client):
     def _partitions(self, offsets: Offsets) -> list[Any]:
         return [self._library.TopicPartition(*place, at) for place, at in offsets.items()]
 
+    @override
     def commit(self, offsets: Offsets, *, wait: bool) -> bool:
         """See `Client`."""
         with suppress(self._library.KafkaException):
@@ -138,6 +140,7 @@ class Confluent(Client):
                 each.offset = each.offset if each.offset >= 0 else self._library.OFFSET_BEGINNING
                 self._consumer.seek(each)
 
+    @override
     def send(self, topic: str, value: bytes) -> None:
         """See `Client`."""
         errors: list[object] = []
@@ -147,6 +150,7 @@ class Confluent(Client):
         if errors[0] is not None:
             raise self._library.KafkaException(errors[0])
 
+    @override
     def close(self) -> None:
         """See `Client`."""
         self._consumer.close()
@@ -163,10 +167,12 @@ class KafkaPython(Client):
         if _produces(design):
             self._producer = kafka.KafkaProducer(**_producer_arguments(design), max_in_flight_requests_per_connection=1)
 
+    @override
     def poll(self, count_max: int) -> list[Order]:
         """See `Client`."""
         return _orders(self._consumer.poll(POLL_MS, count_max))
 
+    @override
     def commit(self, offsets: Offsets, *, wait: bool) -> bool:
         """See `Client`."""
         kafka = self._library
@@ -176,10 +182,12 @@ class KafkaPython(Client):
             return True
         return False
 
+    @override
     def send(self, topic: str, value: bytes) -> None:
         """See `Client`."""
         self._producer.send(topic, value).get()
 
+    @override
     def close(self) -> None:
         """See `Client`."""
         self._consumer.close()
@@ -210,21 +218,25 @@ class Aiokafka(Client):
         self._consumer = self._library.AIOKafkaConsumer(*_topics(design), **arguments)
         await self._consumer.start()
 
+    @override
     def poll(self, count_max: int) -> list[Order]:
         """See `Client`."""
         polling = self._consumer.getmany(timeout_ms=POLL_MS, max_records=count_max)
         return _orders(self._call(polling))
 
+    @override
     def commit(self, offsets: Offsets, *, wait: bool) -> bool:
         """See `Client`."""
         named = {self._library.TopicPartition(*place): at for place, at in offsets.items()}
         committing = self._submit(self._consumer.commit(named))
         return not wait or committing.exception() is None
 
+    @override
     def send(self, topic: str, value: bytes) -> None:
         """See `Client`."""
         self._call(self._producer.send_and_wait(topic, value))
 
+    @override
     def close(self) -> None:
         """See `Client`."""
         self._call(self._consumer.stop())

@@ -5,7 +5,7 @@ import socket
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, override
 
 TIMEOUT_S = 30
 BUSY_TIMEOUT_S = 1
@@ -99,11 +99,13 @@ class _Sql(Database):
         cursor.execute(f"INSERT INTO seen{self._run} VALUES ('{name}') ON CONFLICT DO NOTHING")
         return bool(cursor.rowcount)
 
+    @override
     def pay(self, name: str, cents: int, *, once: bool) -> None:
         statement = f"INSERT INTO results{self._run} VALUES ('{name}', {cents})"
         with self._transaction() as cursor:
             cursor.execute(statement + " ON CONFLICT DO NOTHING" * once)
 
+    @override
     def count(self, customer: str, cents: int, guard: str | None) -> None:
         with self._transaction() as cursor:
             if guard is None or self._mark(cursor, guard):
@@ -112,6 +114,7 @@ class _Sql(Database):
                     f"ON CONFLICT (id) DO UPDATE SET cents = r.cents + {cents}"
                 )
 
+    @override
     def replace(self, customer: str, name: str, cents: int) -> None:
         with self._transaction() as cursor:
             cursor.execute(
@@ -119,11 +122,13 @@ class _Sql(Database):
                 "ON CONFLICT (customer) DO UPDATE SET id = excluded.id, cents = excluded.cents"
             )
 
+    @override
     def look_up(self, name: str) -> None:
         with self._transaction() as cursor:
             cursor.execute(f"SELECT cents FROM results{self._run} WHERE id = '{name}'")
             cursor.fetchall()
 
+    @override
     def mark(self, name: str) -> bool:
         with self._transaction() as cursor:
             return self._mark(cursor, name)
@@ -132,6 +137,7 @@ class _Sql(Database):
 class Sqlite(_Sql):
     """A file in the folder of the run."""
 
+    @override
     def _connect(self) -> Any:
         import sqlite3
 
@@ -141,6 +147,7 @@ class Sqlite(_Sql):
 class Outbox(_Sql):
     """The results that are still to be written, in a file of their own."""
 
+    @override
     def _connect(self) -> Any:
         import sqlite3
 
@@ -158,11 +165,13 @@ class Outbox(_Sql):
 class Postgres(_Sql):
     """A PostgreSQL server."""
 
+    @override
     def _connect(self) -> Any:
         import psycopg2
 
         return psycopg2.connect(os.environ["POSTGRES"])
 
+    @override
     def call_pay(self, name: str, cents: int) -> None:
         """See `Database`."""
         with self._connected() as connection:
@@ -176,6 +185,7 @@ class Postgres(_Sql):
 class Redis(Database):
     """A Redis server. The commands below all have a number as their response."""
 
+    @override
     def _connect(self) -> Any:
         return socket.create_connection(("127.0.0.1", int(os.environ["REDIS_PORT"])), TIMEOUT_S)
 
@@ -187,10 +197,12 @@ class Redis(Database):
                 raise (ErrorReply if line else ConnectionError)(f"Redis answered {line!r}")
             return int(line[1:])
 
+    @override
     def pay(self, name: str, cents: int, *, once: bool) -> None:
         """See `Database`."""
         self._call("SADD" if once else "RPUSH", f"results{self._run}", f"{name}|{cents}")
 
+    @override
     def count(self, customer: str, cents: int, guard: str | None) -> None:
         """See `Database`."""
         seen, totals = f"seen{self._run}", f"results{self._run}"
@@ -199,14 +211,17 @@ class Redis(Database):
         else:
             self._call("EVAL", _COUNT_ONCE, 2, seen, totals, guard, customer, cents)
 
+    @override
     def replace(self, customer: str, name: str, cents: int) -> None:
         """See `Database`."""
         self._call("HSET", f"results{self._run}", customer, f"{name}|{cents}")
 
+    @override
     def look_up(self, name: str) -> None:
         """See `Database`."""
         self._call("SISMEMBER", f"seen{self._run}", name)
 
+    @override
     def mark(self, name: str) -> bool:
         """See `Database`."""
         return bool(self._call("SADD", f"seen{self._run}", name))

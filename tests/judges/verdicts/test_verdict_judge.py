@@ -22,7 +22,7 @@ def test_generated_sample_services_include_every_correct_option_and_every_known_
     """Two thirds of them are wrong, with exactly one mistake."""
     assert all(map(is_buildable, designs))
     assert Counter(len(mistakes_of(each)) for each in designs) == {1: 67, 0: 33}
-    assert {name for each in designs for name in mistakes_of(each)} == MISTAKES.keys()
+    assert {*mistakes_of(each) for each in designs} == MISTAKES.keys()
     for axis, values in RIGHT_VALUES.items():
         assert {getattr(each, axis) for each in designs} >= values.keys()
 
@@ -31,7 +31,7 @@ def test_first_service_with_a_mistake_is_followed_by_its_right_twin(designs: lis
     twins = {
         number: twin for number, design in enumerate(designs[: 3 * len(MISTAKES) // 2]) if (twin := twin_of(design))
     }
-    assert {name for number in twins for name in mistakes_of(designs[number])} == TWINS.keys()
+    assert {*mistakes_of(designs[number]) for number in twins} == TWINS.keys()
     for number, twin in twins.items():
         assert designs[number // 3 * 3 + 2] == twin
         assert not mistakes_of(twin)

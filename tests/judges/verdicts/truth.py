@@ -120,7 +120,7 @@ def _has_each_result_once(design: Design) -> bool:
 
 def true_causes(design: Design) -> list[str]:
     """Return the causes that a verdict may name for a design."""
-    return sorted({cause for name in mistakes_of(design) for cause in _causes(design, name)})
+    return sorted({*_causes(design, name) for name in mistakes_of(design)})
 
 
 def _causes(design: Design, mistake: str) -> Iterator[str]:

@@ -108,7 +108,7 @@ class Plan:
     @property
     def partitions(self) -> list[Partition]:
         """The partitions that the service reads."""
-        return sorted({partition for member in self.members for partition in member.partitions})
+        return sorted({*member.partitions for member in self.members})
 
 
 def draw_plan(seed: int, library: str, *, sockets: bool) -> Plan:
@@ -120,7 +120,7 @@ def draw_plan(seed: int, library: str, *, sockets: bool) -> Plan:
     everything = tuple((topic, number) for topic, count in topics.items() for number in range(count))
     members = _draw_members(draws, library, everything)
     service = members[0]
-    read = sorted({partition for member in members for partition in member.partitions})
+    read = sorted({*member.partitions for member in members})
     old_records = _draw_writes(draws, everything, draws.choice([0, 1, 3, 5]), may_stay_open=False)
     old_commits = {}
     if service.group and draws.random() < 0.3:

@@ -64,10 +64,9 @@ class ShareService:
             assert not response.error_code, response
             epoch += 1
             records = [
-                record
+                *_acquired_records(names[topic.topic_id], partition)
                 for topic in response.responses
                 for partition in topic.partitions
-                for record in _acquired_records(names[topic.topic_id], partition)
             ]
             self._process.note_records("received", records)
             for record in records:

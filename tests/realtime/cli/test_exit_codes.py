@@ -30,7 +30,7 @@ def numeric_options() -> Iterator[tuple[str, set[str]]]:
                 if parameter is number or parameter.required or precedes:
                     value = "{}" if parameter is number else "1"
                     line.append(f"{parameter.opts[0]}={value}" if is_option else value)
-            yield " ".join(line), {name for parameter in command.params for name in parameter.opts}
+            yield " ".join(line), {*parameter.opts for parameter in command.params}
 
 
 @pytest.mark.long

@@ -43,7 +43,7 @@ async def test_pages_have_the_result_of_duplicate_records(api: Api) -> None:
         (each.record.partition, each.record.offset, each.first.partition, each.first.offset)
         for each in api.cluster.duplicate_records("orders")
     ]
-    assert [place for page in pages for place in places(page)] == expected
+    assert [*places(page) for page in pages] == expected
     assert [(page["compared"], page["count"]) for page in pages] == [(5_400, 3_500)] * 4
 
 

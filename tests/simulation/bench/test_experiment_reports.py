@@ -34,7 +34,7 @@ def steps(*steps, **cluster):
 
 
 def test_each_kind_of_fault_has_a_row_in_the_table():
-    assert {kind for row in ROWS for kind in row.kinds} == {*FAULT_KINDS, "wait", "join"}
+    assert {*row.kinds for row in ROWS} == {*FAULT_KINDS, "wait", "join"}
     of_clients = {step["do"] for row in ROWS for step in row.steps if "client" in step}
     assert of_clients >= set(CLIENT_FAULTS)
     assert {row.victim for row in ROWS} >= {*BROKER_ROLES, *CLIENT_ROLES}

@@ -55,7 +55,7 @@ async def move_records_to_dead_letter_queue(admin: Admin) -> None:
         part = {"partition_index": 0, "acknowledgement_batches": batches}
         shape = {"share_session_epoch": epoch, "topics": [{"topic_id": topic_id, "partitions": [part]}]}
         response = await admin.request(ApiKey.SHARE_FETCH, fetch | shape, leader, 2)
-        parts = [result for topic in response.responses for result in topic.partitions]
+        parts = [*topic.partitions for topic in response.responses]
         batches = [
             {
                 "first_offset": acquired.first_offset,

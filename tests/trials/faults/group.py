@@ -133,7 +133,7 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
     if group is None or not hosts:
         return
     simulation.faults += 1
-    protocols = [protocol for member in group.members.values() for protocol in member.protocols][:1]
+    protocols = [*member.protocols for member in group.members.values()][:1]
     for host in hosts:
         host.crash()
     await wait_at_most(simulation, _EMPTY_WITHIN_S, lambda: _find_nonempty_group(simulation) is None)

@@ -18,7 +18,7 @@ def partitions_in_latest_metadata(simulation: Simulation, topic: str | None = No
     """Return the partitions of one topic, or of all topics, in the newest metadata."""
     image = simulation.invariants.model.image
     topics = () if image is None else image.topics.values()
-    return [state for topic_image in topics if topic in (None, topic_image.name) for state in topic_image.partitions]
+    return [*topic_image.partitions for topic_image in topics if topic in (None, topic_image.name)]
 
 
 @contextlib.contextmanager

@@ -8,7 +8,7 @@ from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import islice, pairwise
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from tests.trials.histories.history import NO_PARTITION, History, Send, TopicAndPartition
 
@@ -17,7 +17,7 @@ FOUND_MAX = 100
 _NEAR = 3
 _FINAL_READER = "the final reader"
 
-_ObservedRecord: TypeAlias = tuple[str, TopicAndPartition, Sequence[tuple[int, bytes]]]
+type _ObservedRecord = tuple[str, TopicAndPartition, Sequence[tuple[int, bytes]]]
 """The process that reports records, their partition, and (offset, value) of each."""
 
 
@@ -90,7 +90,7 @@ def find_anomalies(history: History, rules: AllowedAnomalies) -> list[Anomaly]:
     if rules.idempotent or not rules.reorder_allowed:
         passes.append(_find_reordered_sends(index, rules))
     passes.append(_find_nonmonotonic_polls(index))
-    return [anomaly for one in passes for anomaly in islice(one, FOUND_MAX)]
+    return [*islice(one, FOUND_MAX) for one in passes]
 
 
 class _HistoryIndex:

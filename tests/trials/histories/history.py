@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 Outcome: TypeAlias = Literal["open", "ok", "fail", "info"]
-TopicAndPartition: TypeAlias = tuple[str, int]
+type TopicAndPartition = tuple[str, int]
 """Topic and partition."""
 NO_PARTITION = -1
 """The partition of a send while the client has not reported its choice."""

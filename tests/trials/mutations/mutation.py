@@ -10,15 +10,15 @@ from typing import Any, Literal, TypeAlias
 
 from minikafka.core.config.keys import ConfigInput
 
-Patch: TypeAlias = tuple[Any, str, Any]
+type Patch = tuple[Any, str, Any]
 """A class or a module, the name of its attribute, and the attribute's replacement during a run.
 
 The replacement for a module's attribute also reaches all other modules that have that attribute.
 """
 
-_PatchDecorator: TypeAlias = Callable[[Callable[..., Any]], Callable[[], list[Patch]]]
+type _PatchDecorator = Callable[[Callable[..., Any]], Callable[[], list[Patch]]]
 
-Acks: TypeAlias = Literal["all", 0, 1]
+type Acks = Literal["all", 0, 1]
 
 Protocol: TypeAlias = Literal["classic", "consumer", "share", "streams"]
 """The protocol of a group's members."""

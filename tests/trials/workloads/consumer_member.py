@@ -14,7 +14,7 @@ import uuid
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from random import Random
-from typing import Any, ClassVar, Protocol
+from typing import Any, ClassVar, Protocol, override
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders, parse_bootstrap_servers
 from minikafka.cluster.client.errors import Backoff, raise_for_error_code
@@ -229,6 +229,7 @@ class ConsumerProtocolClient(GroupClient):
 
     _HEARTBEAT = ApiKey.CONSUMER_GROUP_HEARTBEAT
 
+    @override
     def __post_init__(self) -> None:
         super().__post_init__()
         self._reading = ConsumerFetcher(self._cluster, self._leaders)
@@ -260,6 +261,7 @@ class ConsumerProtocolClient(GroupClient):
 
     # --- heartbeats ------------------------------------------------------------------------
 
+    @override
     def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         shape: dict[str, object] = {
             **self._identity_fields(),
@@ -280,6 +282,7 @@ class ConsumerProtocolClient(GroupClient):
         topic_id = self._leaders.topic_id
         return group_entries_by_topic(((topic_id(topic), number) for topic, number in self._owned), "topic_id")
 
+    @override
     def _reset_membership(self) -> None:
         self._groups.simulation.note(f"{self._name} gives up all and joins anew")
         self._lives += 1

@@ -84,7 +84,7 @@ def describe_unconverged_consumer_group(
         return "unknown" if group is None else group.state.value
     if len(group.members) != plan.members:
         return f"it has the members {list(group.members)}, not {plan.members}"
-    assigned = [partition for member in group.members.values() for partition in owned_partitions(member)]
+    assigned = [*owned_partitions(member) for member in group.members.values()]
     if len(assigned) == len(set(assigned)) == len(partitions):
         return None
     return f"of {len(partitions)} partitions only these are assigned: {sorted(assigned)}"
@@ -99,7 +99,7 @@ def describe_unconverged_streams_group(coordinator: GroupCoordinator, plan: Grou
         return f"it has the members {list(group.members)}, not {plan.members}"
     subtopologies = group.configured.subtopologies if group.configured else None
     count = sum(subtopology.task_count for subtopology in (subtopologies or {}).values())
-    assigned = [partition for member in group.members.values() for partition in owned_partitions(member)]
+    assigned = [*owned_partitions(member) for member in group.members.values()]
     if count and len(assigned) == len(set(assigned)) == count:
         return None
     return f"of {count} tasks only these are assigned: {sorted(assigned)}"
@@ -293,7 +293,7 @@ class GroupWorkload:
         return group.assigned_at_ms > self._simulation.loop.wall_ns() // 1_000_000 + _DAY_MS
 
     def _describe_incomplete_assignment(self, group: ClassicGroup) -> str | None:
-        owned = [partition for member in group.members.values() for partition in assigned_partitions(member.assignment)]
+        owned = [*assigned_partitions(member.assignment) for member in group.members.values()]
         if sorted(owned) == sorted(tuple(topic_partition) for topic_partition in self._partitions):
             return None
         return f"of {len(self._partitions)} partitions only these are assigned: {sorted(owned)}"

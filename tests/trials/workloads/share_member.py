@@ -11,7 +11,7 @@ import asyncio
 import uuid
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, override
 
 from minikafka.cluster.client.errors import Backoff, raise_for_error_code
 from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
@@ -62,6 +62,7 @@ class ShareGroupClient(GroupClient):
 
     _HEARTBEAT = ApiKey.SHARE_GROUP_HEARTBEAT
 
+    @override
     def __post_init__(self) -> None:
         super().__post_init__()
         self._sessions: dict[int, _Session] = {}
@@ -111,6 +112,7 @@ class ShareGroupClient(GroupClient):
 
     # --- heartbeats ------------------------------------------------------------------------
 
+    @override
     def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         return {
             **self._identity_fields(),

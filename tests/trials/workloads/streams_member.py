@@ -9,7 +9,7 @@ Counterpart: StreamsMembershipManager, StreamsGroupHeartbeatRequestManager of th
 """
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, override
 
 from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -68,6 +68,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
 
     _HEARTBEAT = ApiKey.STREAMS_GROUP_HEARTBEAT
 
+    @override
     def __post_init__(self) -> None:
         self._repartition_topic = f"{self._plan.name}-words-repartition"
         self._changelog_topic = f"{self._plan.name}-words-changelog"
@@ -78,14 +79,17 @@ class StreamsGroupClient(ConsumerProtocolClient):
         self._tasks = TargetTasks()
         self._differs = 0
 
+    @override
     def _subscribed_topics(self) -> list[str]:
         return [*self._groups.topics, self._repartition_topic]
 
+    @override
     async def _prepare_to_join(self) -> None:
         """Do not wait: the coordinator creates the internal topics on the first heartbeat."""
 
     # --- heartbeats ------------------------------------------------------------------------
 
+    @override
     def _heartbeat_fields(self, sends_all_fields: bool) -> dict[str, object]:
         shape: dict[str, object] = {
             **self._identity_fields(),
@@ -145,12 +149,14 @@ class StreamsGroupClient(ConsumerProtocolClient):
             "task_end_offsets": [{**entry, "offset": _STATE_MAX} for entry in task_offsets],
         }
 
+    @override
     def _on_heartbeat_response(self, response: Any) -> None:
         self._epoch = response.member_epoch
         self._endpoint_epoch = response.endpoint_information_epoch
         if response.active_tasks is not None:
             self._goal = TargetTasks(*(_decode_tasks(getattr(response, f"{kind}_tasks")) for kind in _KINDS))
 
+    @override
     def _on_heartbeat_error(self, code: ErrorCode) -> None:
         """Fall back to the application's previous release if the group rejects this one.
 
@@ -165,12 +171,14 @@ class StreamsGroupClient(ConsumerProtocolClient):
         elif not self._groups.simulation.invariants.model.may_have_lost_share_group_state(self._plan.name):
             raise SimError(f"{self._name} receives the error {code.name}, which is fatal")
 
+    @override
     def _reset_membership(self) -> None:
         super()._reset_membership()
         self._goal = None
         self._tasks = TargetTasks()
         self._differs = 0
 
+    @override
     async def _leave_group(self) -> None:
         """Leave the group.
 
@@ -186,6 +194,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         except ConnectionLost, KafkaError:
             return
 
+    @override
     async def _poll_once(self) -> None:
         """Read records; sometimes compare the tasks with the description of the group."""
         if self._draws.random() < _DESCRIBES:
@@ -211,6 +220,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
 
     # --- tasks -----------------------------------------------------------------------------
 
+    @override
     async def _reconcile_assignment(self) -> None:
         """Commit and give up the revoked tasks, then take the tasks of the last response."""
         goal = self._goal

@@ -12,7 +12,7 @@ without the records whose send has failed. Its producer does not close after a f
 import asyncio
 from collections.abc import Iterator, Mapping
 from random import Random
-from typing import Any
+from typing import Any, override
 
 lazy import aiokafka
 lazy import aiokafka.errors
@@ -354,6 +354,7 @@ def _draw_record_values(attempt: Attempt, part: int, draws: Random) -> list[byte
 class Writer(_Application):
     """An application that writes a few records to some partitions, and commits or aborts."""
 
+    @override
     async def _write_transactions(self, producer: Any, draws: Random) -> None:
         while True:
             await asyncio.sleep(draws.expovariate(1 / self._work.plan.gap_s))
@@ -379,6 +380,7 @@ class ExactlyOnceProcessor(_Application):
         super().__init__(work, name)
         self._inputs = work.input_partitions_of(number)
 
+    @override
     async def _write_transactions(self, producer: Any, draws: Random) -> None:
         consumer = _create_read_committed_consumer(self._work.simulation, self.name, APPLIER_GROUP)
         try:
@@ -431,6 +433,7 @@ class RawProtocolWriter(_Application):
     It repeats and delays requests, as a network may do.
     """
 
+    @override
     async def _run_until_error(self, draws: Random) -> None:
         simulation = self._work.simulation
         topics = [topic_partition.topic for topic_partition in self._work.output_partitions]

@@ -38,7 +38,7 @@ def test_events_are_not_merged_across_another_event_or_a_pause():
 @given(st.lists(st.tuples(st.integers(0, 3), st.integers(2, 4)), max_size=30))
 def test_merging_keeps_every_event_and_the_order_within_each_partition(changes):
     events = [elected("a", partition, leader, epoch) for epoch, (partition, leader) in enumerate(changes)]
-    merged = [event for line in merge_events(events) for event in line]
+    merged = [*line for line in merge_events(events)]
     assert sorted(merged, key=lambda event: event.partition) == sorted(events, key=lambda event: event.partition)
 
 

@@ -177,5 +177,5 @@ def test_every_help_fits_80_columns_and_lists_its_options(
         assert main([*words, "--help"]) == 0
         text = capsys.readouterr().out
         assert max(map(len, text.splitlines())) <= 80, words
-        names = [name for option in command.params if not getattr(option, "hidden", False) for name in option.opts]
+        names = [*option.opts for option in command.params if not getattr(option, "hidden", False)]
         assert all(name in text for name in names if name.startswith("-")), words

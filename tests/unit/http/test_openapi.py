@@ -14,9 +14,9 @@ def references(value: Any) -> list[str]:
     """Return every reference anywhere in a document."""
     if isinstance(value, dict):
         found = [value["$ref"]] if "$ref" in value else []
-        return found + [each for part in value.values() for each in references(part)]
+        return found + [*references(part) for part in value.values()]
     if isinstance(value, list | tuple):
-        return [each for part in value for each in references(part)]
+        return [*references(part) for part in value]
     return []
 
 

@@ -520,7 +520,7 @@ def test_project_can_override_the_plugin_fixtures(project: pytest.Pytester) -> N
 def test_plugin_uses_no_api_that_old_pytest_and_pluggy_lack() -> None:
     """pluggy 1.0 has no `wrapper=True`, so each run would end."""
     files = Path(pytest_plugin.__file__).parent.glob("*.py")
-    nodes = [node for file in files for node in ast.walk(ast.parse(file.read_text("utf-8")))]
+    nodes = [*ast.walk(ast.parse(file.read_text("utf-8"))) for file in files]
     assert "wrapper" not in {each.arg for each in nodes if isinstance(each, ast.keyword)}
 
 

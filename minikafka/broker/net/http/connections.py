@@ -7,7 +7,7 @@ had stayed.
 
 import logging
 from collections.abc import Awaitable, Callable
-from typing import cast
+from typing import cast, override
 
 from aiohttp import web
 from aiohttp.http_exceptions import ContentEncodingError, LineTooLong
@@ -100,6 +100,7 @@ class ConnectionFactory(web.Server):
                 # aiohttp would wait for the rest of a refused body even after a disconnection.
                 self._reading[request.protocol] = request.task
 
+    @override
     def connection_made(self, handler: web.RequestHandler, transport: asyncio.Transport) -> None:
         """Remember an open connection."""
         self._open[handler] = transport
@@ -107,6 +108,7 @@ class ConnectionFactory(web.Server):
         self._silent[handler] = self._loop.call_later(self.limits.request_seconds, handler.force_close)
         super().connection_made(handler, transport)
 
+    @override
     def connection_lost(self, handler: web.RequestHandler, exc: BaseException | None = None) -> None:
         """Cancel the read-only request of a client that has disconnected."""
         super().connection_lost(handler, exc)
@@ -149,6 +151,7 @@ class ConnectionFactory(web.Server):
 class _Connection(web.RequestHandler):
     __slots__ = ()
 
+    @override
     def handle_error(
         self, request: web.BaseRequest, status: int = 500, exc: BaseException | None = None, message: str | None = None
     ) -> web.StreamResponse:
@@ -174,6 +177,7 @@ class _ServerFullProtocol(asyncio.Protocol):
     def __init__(self, body: bytes) -> None:
         self._body = body
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         transport = cast("asyncio.WriteTransport", transport)  # uvloop's is not a subclass
         transport.write(_FULL % (len(self._body), self._body))

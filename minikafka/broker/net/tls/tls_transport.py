@@ -10,7 +10,7 @@ DIVERGENCE(tls-alerts): OpenSSL chooses other alerts than Java.
 import ssl
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import Any, cast
+from typing import Any, cast, override
 
 from minikafka.broker.net.connection import Buffer, Connection, end_cycle_of_transport
 from minikafka.unpatched import asyncio
@@ -44,24 +44,30 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
 
     # the protocol of the socket
 
+    @override
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._socket = cast("asyncio.Transport", transport)  # uvloop's is not a subclass
         self._loop = asyncio.get_running_loop()
         self._connection.connection_made(self)
 
+    @override
     def data_received(self, data: bytes) -> None:
         self._incoming.write(data)
         self._process_incoming()
 
+    @override
     def eof_received(self) -> bool:
         return False
 
+    @override
     def pause_writing(self) -> None:
         self._connection.pause_writing()
 
+    @override
     def resume_writing(self) -> None:
         self._connection.resume_writing()
 
+    @override
     def connection_lost(self, exc: Exception | None) -> None:
         self._closing = True
         self._connection.connection_lost(exc)
@@ -126,12 +132,15 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
 
     # the transport of the connection
 
+    @override
     def get_extra_info(self, name: str, default: Any = None) -> Any:
         return default if self._socket is None else self._socket.get_extra_info(name, default)
 
+    @override
     def is_closing(self) -> bool:
         return self._closing
 
+    @override
     def write(self, data: Buffer) -> None:
         if self._closing:
             return
@@ -141,14 +150,17 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
             rest = rest[self._tls.write(rest) :]
         self._send_encrypted_bytes()
 
+    @override
     def writelines(self, list_of_data: Iterable[Buffer]) -> None:
         self.write(b"".join(list_of_data))
 
+    @override
     def pause_reading(self) -> None:
         self._reading = False
         if self._socket is not None:
             self._socket.pause_reading()
 
+    @override
     def resume_reading(self) -> None:
         self._reading = True
         if self._socket is not None and self._loop is not None:
@@ -156,6 +168,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
             # Data that has arrived already does not wake the socket.
             self._loop.call_soon(self._process_incoming)
 
+    @override
     def close(self) -> None:
         if self._closing or self._socket is None:
             return
@@ -166,6 +179,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         self._send_encrypted_bytes()
         self._socket.close()
 
+    @override
     def abort(self) -> None:
         self._closing = True
         if self._socket is not None:

@@ -1,6 +1,7 @@
 """The requests of HTTP/1."""
 
 import re
+from typing import override
 
 from minikafka.check.process.protocols.messages import Message, Protocol, Statement, take_bytes
 
@@ -18,6 +19,7 @@ class Http(Protocol):
         self._head = b""
         self._chunks: list[bytes] = []
 
+    @override
     def take_message(self, buffer: bytearray) -> Message | None:
         """Take a whole request, or a part for which the server may be waiting."""
         if _CHUNKED.search(self._head.lower()):

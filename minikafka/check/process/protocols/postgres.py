@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Iterator
 from functools import partial
+from typing import override
 
 from minikafka.check.process.protocols.messages import COMMIT, MARK, Message, Protocol, Statement, take_bytes
 from minikafka.core.base.words import format_list
@@ -52,6 +53,7 @@ class Postgres(Protocol):
         self._copy_code = b""
         self._copy_rows: list[bytes] = []
 
+    @override
     def take_message(self, buffer: bytearray) -> Message | None:
         """Take a message. Those up to the startup message have no byte for their type."""
         if self._is_encrypted:
@@ -112,6 +114,7 @@ class Postgres(Protocol):
         self._has_written = False
         self._possible_writes.clear()
 
+    @override
     def take_responses(self, buffer: bytearray) -> bytes:
         """Take the whole messages, or the single byte that accepts or declines encryption."""
         if self._awaits_encryption_answer:

@@ -3,6 +3,7 @@
 import re
 from collections import deque
 from functools import partial
+from typing import override
 
 from minikafka.check.process.protocols.messages import MARK, Message, Protocol, Statement, take_bytes
 from minikafka.check.process.protocols.redis_commands import DENYOOM, READONLY
@@ -29,6 +30,7 @@ class Redis(Protocol):
         self._words_left = 0
         self._end = 0
 
+    @override
     def take_message(self, buffer: bytearray) -> Message | None:
         """Take an array of bulk strings."""
         while self._words_left or not self._end:
@@ -66,6 +68,7 @@ class Redis(Protocol):
         self._due_errors.append(error)
         return b"*1\r\n$%d\r\n%s\r\n" % (len(MARK), MARK)
 
+    @override
     def take_responses(self, buffer: bytearray) -> bytes:
         """Take only whole lines while an error is due. Every response ends with a line break."""
         due = self._due_errors

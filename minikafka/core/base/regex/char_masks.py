@@ -2,7 +2,6 @@
 
 import unicodedata
 from collections.abc import Iterable, Mapping
-from types import MappingProxyType
 
 ASCII_SIZE = 128
 ALL = (1 << ASCII_SIZE) - 1
@@ -28,9 +27,9 @@ _UPPER = char_range_mask(65, 90)
 _LOWER = char_range_mask(97, 122)
 _ALPHA = _UPPER | _LOWER
 _WORD = _ALPHA | _DIGIT | _mask_of_chars("_")
-PERL: Mapping[str, int] = MappingProxyType({"d": _DIGIT, "s": _mask_of_chars("\t\n\f\r "), "w": _WORD})
+PERL: Mapping[str, int] = frozendict({"d": _DIGIT, "s": _mask_of_chars("\t\n\f\r "), "w": _WORD})
 """The classes of a backslash and a letter. The upper-case letter is the complement."""
-POSIX: Mapping[str, int] = MappingProxyType(
+POSIX: Mapping[str, int] = frozendict(
     {
         "alnum": _ALPHA | _DIGIT,
         "alpha": _ALPHA,
@@ -49,7 +48,7 @@ POSIX: Mapping[str, int] = MappingProxyType(
     }
 )
 # Unicode's general categories: the second letters for each first letter.
-_CATEGORIES: Mapping[str, str] = MappingProxyType(
+_CATEGORIES: Mapping[str, str] = frozendict(
     {"C": "cfos", "L": "lmotu", "M": "cen", "N": "dlo", "P": "cdefios", "S": "ckmo", "Z": "lps"}
 )
 # The Unicode scripts that an expression can name; only the first two contain ASCII characters.

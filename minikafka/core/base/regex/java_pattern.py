@@ -9,13 +9,13 @@ import re
 import unicodedata
 from collections.abc import Callable, Iterator
 from functools import cached_property
-from typing import NoReturn, TypeAlias
+from typing import NoReturn
 
 from minikafka.core.base.regex.char_masks import PERL, POSIX, fold_case
 from minikafka.core.base.regex.machine import NEST_MAX, Program, ProgramBuilder, RegexError, RegexFragment
 
-_WorkCounter: TypeAlias = Callable[[int], None]
-_CharacterClass: TypeAlias = Callable[[str], bool]
+type _WorkCounter = Callable[[int], None]
+type _CharacterClass = Callable[[str], bool]
 
 _ANY = -1  # the mask with all bits
 _LINE_ENDS = "\n\r\x85\u2028\u2029"

@@ -36,7 +36,7 @@ class Step(Struct):
 Assertion: TypeAlias = Callable[[str, int], bool]
 
 
-_States: TypeAlias = tuple[int, ...]
+type _States = tuple[int, ...]
 
 _KEPT_MAX = 100_000
 """The maximum number of steps in a program's transition cache."""
@@ -118,7 +118,7 @@ NEST_MAX = 100
 """The limit of nested groups and repetitions, because the compiler is recursive."""
 TOO_DEEP = "expression nests too deeply"
 
-RegexFragment: TypeAlias = Callable[[int], int]
+type RegexFragment = Callable[[int], int]
 """Adds the steps of a part of an expression before a given step, and returns the first one."""
 
 

@@ -14,7 +14,6 @@ Rules of this file
 """
 
 from collections.abc import Callable, Collection, Mapping
-from types import MappingProxyType
 
 from msgspec.structs import replace
 
@@ -195,7 +194,7 @@ def _merge_partitions(first: Partitions, second: Partitions) -> Partitions:
     }
 
 
-ASSIGNORS: Mapping[str, Assignor] = MappingProxyType({"uniform": assign_uniformly, "range": assign_ranges})
+ASSIGNORS: Mapping[str, Assignor] = frozendict({"uniform": assign_uniformly, "range": assign_ranges})
 """The server-side assignors by their names in requests and configs."""
 
 

@@ -130,7 +130,7 @@ class TransactionEnded(Struct, frozen=True):
 
 
 OffsetRecord: TypeAlias = OffsetCommitted | PendingOffset | TransactionEnded
-GroupRecord: TypeAlias = OffsetRecord | GroupMetadata | ConsumerRecord | ShareGroupRecord | StreamsRecord
+type GroupRecord = OffsetRecord | GroupMetadata | ConsumerRecord | ShareGroupRecord | StreamsRecord
 
 
 def encode_record(record: GroupRecord, release: str = NEWEST_RELEASE) -> tuple[bytes, bytes | None]:

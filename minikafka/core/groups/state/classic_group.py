@@ -13,7 +13,6 @@ Rules of this file
 import struct
 from collections.abc import Container, Mapping, Sequence
 from enum import Enum
-from types import MappingProxyType
 
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
@@ -48,7 +47,7 @@ class GroupState(Enum):
 
 
 _S = GroupState
-PREVIOUS: Mapping[GroupState, tuple[GroupState, ...]] = MappingProxyType(
+PREVIOUS: Mapping[GroupState, tuple[GroupState, ...]] = frozendict(
     {
         _S.EMPTY: (_S.PREPARING_REBALANCE,),
         _S.PREPARING_REBALANCE: (_S.STABLE, _S.COMPLETING_REBALANCE, _S.EMPTY),

@@ -12,6 +12,7 @@ Rules of this file
 
 from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, IntEnum
+from typing import override
 
 from msgspec.structs import asdict, replace
 
@@ -79,11 +80,13 @@ class ConsumerMember(ModernMember, frozen=True):
     classic: ClassicMemberMetadata | None = None
 
     @property
+    @override
     def is_revoking(self) -> bool:
         """See `ModernMember`. A classic member confirms by joining again."""
         return self.state is MemberState.UNREVOKED_PARTITIONS and self.classic is None
 
     @property
+    @override
     def stale_epoch_code_and_label(self) -> tuple[ErrorCode, str]:
         """See `ModernMember`."""
         if self.classic is None:
@@ -333,6 +336,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
 
     # --- the log ---------------------------------------------------------------------------
 
+    @override
     def replay(self, record: ConsumerRecord) -> None:
         """Apply a record."""
         match record:
@@ -394,7 +398,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         """Return the records that remove members, and begin the next epoch."""
         group_id = self.group_id
         members = [self.members[member_id] for member_id in fenced_member_ids]
-        records = [record for member_id in fenced_member_ids for record in self.member_tombstones(member_id)]
+        records = [*self.member_tombstones(member_id) for member_id in fenced_member_ids]
         left = self.member_counts_by_regex(members)
         records += [
             RegularExpression(group_id, regex, None) for regex in self.member_counts_by_regex() if regex not in left
@@ -425,6 +429,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         records.append(GroupEpoch(group_id, None))
         return tuple(records)
 
+    @override
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
         super().check_invariants()
@@ -434,7 +439,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
                 assert pair not in owned, "two owners"
                 owned[pair] = member_id
         assert owned == self.owners
-        names = {name for member in self.members.values() for name in member.topic_names}
+        names = {*member.topic_names for member in self.members.values()}
         assert names == self._topics.keys()
         targeted = list(flatten_partitions(*self.targets.values()))
         assert len(targeted) == len(set(targeted)), "two targets"

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from functools import cached_property
-from typing import TypeAlias
 from weakref import WeakSet
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -18,7 +17,7 @@ from minikafka.core.groups.state.group_timers import Timers
 from minikafka.core.groups.state.share_group import ShareGroup
 from minikafka.core.groups.state.streams_group import StreamsGroup
 
-HeartbeatGroup: TypeAlias = ConsumerGroup | ShareGroup | StreamsGroup
+type HeartbeatGroup = ConsumerGroup | ShareGroup | StreamsGroup
 """A `ModernGroup` of any type."""
 
 NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator
 from heapq import heapify, heappop, heappush
-from typing import TypeAlias
 
 from msgspec.structs import replace
 
@@ -13,8 +12,8 @@ RETRY_MS = 500
 """The time after which an action is repeated if its records were not committed. As in Kafka."""
 _SLACK = 64
 
-TimerKey: TypeAlias = tuple[str, ...]
-Action: TypeAlias = Callable[[Moment], Decision[None]]
+type TimerKey = tuple[str, ...]
+type Action = Callable[[Moment], Decision[None]]
 
 
 class Timers:

@@ -6,6 +6,7 @@ Counterpart: org.apache.kafka.coordinator.group.modern.share.ShareGroup, ShareGr
 """
 
 from collections.abc import Sequence
+from typing import override
 
 from msgspec.structs import replace
 
@@ -96,6 +97,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
 
     # --- the log ---------------------------------------------------------------------------
 
+    @override
     def replay(self, record: ShareGroupRecord) -> None:
         """Apply a record."""
         match record:
@@ -125,6 +127,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
                 self.state = StoredStatePartitions() if state is None else state
 
     @property
+    @override
     def is_ready_for_tombstone(self) -> bool:
         """See `ModernGroup`. Only the members must go first."""
         return not self.members
@@ -150,7 +153,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         stored = StoredEpoch(
             self.epoch + 1, subscribed_topics_hash(topics, self.subscribed_topics(removed_member_ids=fenced_member_ids))
         )
-        records = [record for member_id in fenced_member_ids for record in self.member_tombstones(member_id)]
+        records = [*self.member_tombstones(member_id) for member_id in fenced_member_ids]
         records.append(ShareEpoch(self.group_id, stored))
         if len(fenced_member_ids) == len(self.members):
             # The next member need not wait for `group.share.assignment.interval.ms`.
@@ -165,6 +168,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
             state = (ShareStatePartitions(group_id, None),)
         return (*state, ShareTargetEpoch(group_id, None), ShareEpoch(group_id, None))
 
+    @override
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
         super().check_invariants()

@@ -13,6 +13,7 @@ Rules of this file
 
 from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
+from typing import override
 
 from msgspec import Struct
 from msgspec.structs import asdict, replace
@@ -76,6 +77,7 @@ class StreamsMember(ModernMember, frozen=True):
     pending_revocation: AssignedTasks = NO_TASKS
 
     @property
+    @override
     def is_revoking(self) -> bool:
         """See `ModernMember`."""
         return self.state is StreamsMemberState.UNREVOKED_TASKS
@@ -275,6 +277,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
 
     # --- the log ---------------------------------------------------------------------------
 
+    @override
     def replay(self, record: StreamsRecord) -> None:
         """Apply a record."""
         match record:
@@ -340,7 +343,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         """Return the records that remove members, and begin the next epoch with the same topics."""
         group_id = self.group_id
         epoch = self.epoch + 1
-        records = [record for member_id in fenced_member_ids for record in self.member_tombstones(member_id)]
+        records = [*self.member_tombstones(member_id) for member_id in fenced_member_ids]
         records.append(StreamsGroupEpoch(group_id, replace(self.stored, epoch=epoch)))
         if len(fenced_member_ids) == len(self.members):
             records.append(StreamsTargetEpoch(group_id, StoredTarget(epoch)))
@@ -355,6 +358,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             StreamsGroupTopology(group_id, None),
         )
 
+    @override
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""
         super().check_invariants()
@@ -365,7 +369,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
                     assert task not in active, f"{task} is active at two members"
                     active[task] = member.process_id
         assert active == self.active_process
-        targets = [task for target in self.targets.values() for task in target.active]
+        targets = [*target.active for target in self.targets.values()]
         assert len(targets) == len(set(targets)), "two targets"
 
 

@@ -117,7 +117,7 @@ class _PartitionCounts:
 
     def _repartition_topic_partition_counts(self) -> dict[str, int]:
         """Return the partition count of each repartition topic, upstream topics first."""
-        sources = [topic for part in self._topology for topic in part.repartition_source_topics]
+        sources = [*part.repartition_source_topics for part in self._topology]
         counts = {topic.name: topic.partitions for topic in sources if topic.partitions}
         waiting = [(sink, part) for part in self._topology for sink in part.repartition_sink_topics]
         while waiting:
@@ -150,7 +150,7 @@ class _PartitionCounts:
 
     def _enforce_copartitioning(self) -> None:
         """Give joined repartition topics the partition count of the topics they are joined with."""
-        sources = [topic for part in self._topology for topic in part.repartition_source_topics]
+        sources = [*part.repartition_source_topics for part in self._topology]
         fixed = {topic.name: None for topic in sources if topic.partitions}
         internal = {topic.name: None for topic in sources}
         for part in self._topology:

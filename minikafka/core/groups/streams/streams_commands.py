@@ -4,7 +4,7 @@ Counterpart: the throwIf methods of GroupCoordinatorService and GroupMetadataMan
 """
 
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -56,7 +56,7 @@ class StreamsHeartbeat(Struct, frozen=True):
     gets_tag_status: bool = True
 
 
-MemberCommand: TypeAlias = Command | StreamsHeartbeat
+type MemberCommand = Command | StreamsHeartbeat
 """A command of a member of a group of any type but share groups."""
 
 

@@ -7,13 +7,12 @@ Counterpart: StickyTaskAssignor, ProcessState. KIP-1071.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import TypeAlias
 
 from msgspec import Struct
 
 from minikafka.core.groups.records.streams_group_records import TargetTasks, TaskId
 
-_TaskOwnerLookup: TypeAlias = Callable[[TaskId], str | None]
+type _TaskOwnerLookup = Callable[[TaskId], str | None]
 
 
 class TaskMember(Struct, frozen=True):

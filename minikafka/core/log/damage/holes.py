@@ -8,7 +8,7 @@ record of the holes, so a user who deletes one gives up its records.
 
 import re
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import NamedTuple, override
 
 from minikafka.core.base.ids import NO_TIMESTAMP, LeaderEpoch, Offset
 from minikafka.core.log.epoch_cache import EpochCache
@@ -28,6 +28,7 @@ class Hole(NamedTuple):
     end: Offset
     files: tuple[str, ...]
 
+    @override
     def __str__(self) -> str:
         return f"offsets {self.start} to {self.end - 1}"
 

@@ -8,11 +8,11 @@ import json
 from base64 import urlsafe_b64encode
 from binascii import URLSAFE_BASE64_ALPHABET, a2b_base64
 from collections.abc import Callable, Collection, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 from msgspec import Struct
 
-SignatureCheck: TypeAlias = Callable[[dict[str, Any], bytes, bytes], None]
+type SignatureCheck = Callable[[dict[str, Any], bytes, bytes], None]
 """Raises TokenRejected if the signature is invalid: (header, signed data, signature)."""
 
 _PARTS = 3

@@ -7,11 +7,10 @@ import hashlib
 import hmac
 from base64 import b64decode, b64encode
 from collections.abc import Generator
-from typing import TypeAlias
 
 from minikafka.core.security.sasl.scram_exchange import SCRAM_HASHES
 
-ClientTokens: TypeAlias = Generator[bytes, bytes]
+type ClientTokens = Generator[bytes, bytes]
 """A generator that yields the client's tokens and receives the broker's tokens."""
 
 # The lower limit is that of Kafka's clients. The upper limit bounds the time for hashing.

@@ -6,6 +6,7 @@ OAuthBearerClientInitialResponse.
 
 import re
 from collections.abc import Callable, Mapping
+from typing import override
 
 from minikafka.core.security.sasl.bearer_tokens import BearerUser, TokenRejected
 
@@ -62,6 +63,7 @@ class PlainExchange(SaslExchange):
     def __init__(self, passwords: Mapping[str, str]) -> None:
         self._passwords = passwords
 
+    @override
     def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Check the only token: authorization id, name and password."""
         parts = token.decode("utf-8", "replace").split("\0", _TOKENS)
@@ -93,6 +95,7 @@ class OauthExchange(SaslExchange):
         self._check = check
         self._problem: str | None = None
 
+    @override
     def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Check the token. If it is rejected, the client first acknowledges the reason."""
         if token == _ACKNOWLEDGED and self._problem is not None:

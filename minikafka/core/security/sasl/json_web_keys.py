@@ -7,7 +7,6 @@ Counterpart: VerificationJwkSelector of jose4j, which Kafka uses.
 
 import json
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Any
 
 from minikafka.core.config.values import ConfigError
@@ -19,7 +18,7 @@ require_jwt()
 import jwt  # noqa: E402 - see the line above
 from jwt.utils import base64url_encode  # noqa: E402
 
-_ALGORITHMS: Mapping[str, tuple[str, ...]] = MappingProxyType(
+_ALGORITHMS: Mapping[str, tuple[str, ...]] = frozendict(
     {
         "RSA": ("RS256", "RS384", "RS512", "PS256", "PS384", "PS512"),
         "P-256": ("ES256",),

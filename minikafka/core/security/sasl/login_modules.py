@@ -7,6 +7,7 @@ PlainServerCallbackHandler; KIP-85.
 
 import re
 from collections.abc import Mapping
+from typing import override
 
 from msgspec import Struct
 
@@ -37,6 +38,7 @@ class LoginModule(Struct, frozen=True):
     name: str
     options: Mapping[str, str]
 
+    @override
     def __repr__(self) -> str:
         # The options may be passwords.
         return f"LoginModule({self.name})"

@@ -6,7 +6,7 @@ import hmac
 import re
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Mapping
-from types import MappingProxyType
+from typing import override
 
 from msgspec import Struct
 
@@ -15,10 +15,10 @@ from minikafka.core.base.seeds import Generator
 from minikafka.core.config.values import NEWEST_RELEASE
 from minikafka.core.security.sasl.exchange import AuthenticationRefused, InvalidCredentials, SaslExchange
 
-SCRAM_MECHANISMS: Mapping[str, int] = MappingProxyType({"SCRAM-SHA-256": 1, "SCRAM-SHA-512": 2})
+SCRAM_MECHANISMS: Mapping[str, int] = frozendict({"SCRAM-SHA-256": 1, "SCRAM-SHA-512": 2})
 """Kafka's numbers of the mechanisms, by name."""
 
-SCRAM_HASHES: Mapping[str, str] = MappingProxyType({"SCRAM-SHA-256": "sha256", "SCRAM-SHA-512": "sha512"})
+SCRAM_HASHES: Mapping[str, str] = frozendict({"SCRAM-SHA-256": "sha256", "SCRAM-SHA-512": "sha512"})
 _NONCE_BITS = 130
 _NAME = r"(?:[\x01-\x2B\x2D-\x3C\x3E-\x7F]|=2C|=3D)+"
 _VALUE = r"[\x01-\x2B\x2D-\x7F]+"
@@ -66,6 +66,7 @@ class ScramExchange(SaslExchange):
         self._messages = ""
         self._nonce = ""
 
+    @override
     def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Handle the first or the final message of the client."""
         text = token.decode("utf-8", "replace")

@@ -6,7 +6,7 @@ Tested with aiokafka 0.12 to 0.15. The tests of this module fail if a release mo
 import gc
 import sys
 import zlib
-from typing import Any
+from typing import Any, override
 
 lazy import aiokafka
 lazy import aiokafka.conn
@@ -45,6 +45,7 @@ class _ClientIdCounter:
         self._counts[self._patches.is_in_run()] += step
         return self
 
+    @override
     def __str__(self) -> str:
         return str(self._counts[self._patches.is_in_run()])
 

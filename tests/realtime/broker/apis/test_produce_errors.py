@@ -6,7 +6,7 @@ application. The client's other partition never notices.
 
 import asyncio
 from collections.abc import Callable, Iterator
-from typing import Any, TypeAlias
+from typing import Any
 
 import pytest
 
@@ -53,7 +53,7 @@ RETRIED_BY_LIBRDKAFKA = {
 }
 QUICK_MS = 5
 
-Outcomes: TypeAlias = dict[ErrorCode, list[int]]
+type Outcomes = dict[ErrorCode, list[int]]
 """By the error of partition 0: what the application gets for partitions 0 and 1; 0 is success."""
 
 

@@ -43,7 +43,7 @@ def join(kafka: Cluster) -> Iterator[Callable[..., Member]]:
 
 def shared(*members: Member) -> bool:
     """Say whether the members own all partitions, each partition once and each member some."""
-    owned = [partition for each in members for partition in each.owned]
+    owned = [*each.owned for each in members]
     return sorted(owned) == list(range(PARTITIONS)) and all(each.owned for each in members)
 
 

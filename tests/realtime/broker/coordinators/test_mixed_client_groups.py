@@ -77,17 +77,17 @@ def test_mixed_client_group_reads_every_record_and_assigns_no_partition_twice(ka
         members[0].stop()
         until(lambda: shared(members[1:]), "the others do not take over")
         members[2].stop()
-        until(lambda: {pair for each in members for pair in each.seen} >= ALL, "some are missed")
+        until(lambda: {*each.seen for each in members} >= ALL, "some are missed")
     gc.collect()
     stable = list(generations(kafka))
     assert len(stable) >= len(FIVE)
     for group in stable:
-        owned = [p for each in group.members for p in partitions_of(each.assignment)]
+        owned = [*partitions_of(each.assignment) for each in group.members]
         assert len(owned) == len(set(owned)), (group.generation_id, owned)
         assert not owned or sorted(owned) == list(range(PARTITIONS))
 
 
 def shared(members: list[Member]) -> bool:
     """Say whether the members own all partitions, each partition once and each member some."""
-    owned = [partition for each in members for partition in each.owned]
+    owned = [*each.owned for each in members]
     return sorted(owned) == list(range(PARTITIONS)) and all(each.owned for each in members)

@@ -124,7 +124,7 @@ def all_polled(sharers: Sequence[Sharer], want: set[int]) -> Callable[[], bool]:
     def polled() -> bool:
         for sharer in sharers:
             sharer.poll("release", "reject")
-        return want <= {offset for sharer in sharers for offset in sharer.got}
+        return want <= {*sharer.got for sharer in sharers}
 
     return polled
 
@@ -135,7 +135,7 @@ def test_two_members_share_one_partition(kafka: Cluster, join: Callable[[], Shar
     for each in range(10):
         produce(kafka, f"{each}")
         until(all_polled(sharers, {each}), "a record is missing")
-    got = [offset for sharer in sharers for offset in sharer.got]
+    got = [*sharer.got for sharer in sharers]
     assert sorted(got) == list(range(10))
 
 

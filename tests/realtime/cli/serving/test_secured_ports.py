@@ -81,7 +81,7 @@ def assert_closed(ports: list[dict[str, Any]], expected: set[str], count: int, p
     allowed = {"127.0.0.1": REGISTRY}
     open_ports = [each["port"] for each in ports if set(each["stranger"]) - allowed.get(each["host"], set())]
     assert open_ports == ([] if plaintext is None else [plaintext]), ports
-    assert {name for each in ports for name in each["user"]} == expected, ports
+    assert {*each["user"] for each in ports} == expected, ports
     assert len(ports) == count, ports
 
 

@@ -24,7 +24,7 @@ def test_records_are_known_after_a_fault_has_taken_the_only_copy(fault, storage,
     config = {"log.memory.max.bytes": 2_000} if storage == "small cache" else {}
     data = None if storage == "memory" else tmp_path
     with Cluster(1, config, controllers=1, data=data, topics=["orders"]) as cluster:
-        written = [record for number in range(50) for record in cluster.produce("orders", b"order %d" % number)]
+        written = [*cluster.produce("orders", b"order %d" % number) for number in range(50)]
         cluster.crash(1, "power" if fault == "unflushed" else "kill")
         if fault == "wiped":
             cluster.replace_disk(1)

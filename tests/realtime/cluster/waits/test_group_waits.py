@@ -54,7 +54,7 @@ def test_group_forms_and_consumes_everything(kafka: Cluster, protocol: str) -> N
         kafka.wait_for_group("billing", 2, timeout=PATIENCE_S)
         group = kafka.group("billing")
         assert (group.kind, group.state) == (protocol, "Stable")
-        read = [partition for each in group.assignment.values() for partition in each]
+        read = [*each for each in group.assignment.values()]
         assert sorted(read) == [("orders", 0), ("orders", 1)]
         kafka.wait_consumed("billing", timeout=PATIENCE_S)
         assert kafka.group("billing").lag == 0

@@ -214,7 +214,7 @@ def start_member(s: sim.Simulation, ledger: Ledger, number: int) -> None:
 
 def all_owned(ledger: Ledger, members: int) -> bool:
     """Return True if this many members own all partitions, with one owner for each."""
-    owned = [each for partitions in ledger.owned.values() for each in partitions]
+    owned = [*partitions for partitions in ledger.owned.values()]
     holders = sum(bool(partitions) for partitions in ledger.owned.values())
     return sorted(owned) == list(range(PARTITIONS)) and holders == members
 

@@ -91,9 +91,7 @@ def test_each_way_that_the_refusal_offers_is_accepted(client, settings):
 @pytest.mark.parametrize("client", ["aiokafka", "confluent-kafka", "kafka-python"])
 def test_name_of_another_library_is_never_taken_for_a_misspelling(client):
     names = {*LIBRDKAFKA_NAMES, "buffer.memory", "fetch.max.bytes", "metadata.max.idle.ms"}
-    names |= {
-        name for other in ("aiokafka", "kafka-python") for name in setting_names_of(ProducerPlan("a", client=other))
-    }
+    names |= {*setting_names_of(ProducerPlan("a", client=other)) for other in ("aiokafka", "kafka-python")}
     assert "did you mean" not in refusal(text_of("\n".join(f"{name}=1" for name in sorted(names)), client))
 
 

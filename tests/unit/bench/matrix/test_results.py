@@ -63,7 +63,7 @@ def test_published_matrix_shows_every_harm_that_apache_kafka_has_shown() -> None
     stored = Path(__file__).parents[4] / "docs" / "reference" / "reliability-matrix.json"
     results = results_from_json(stored.read_text("utf-8"))
     assert [each.cell.key for each in results if each.outcome_codes_only_on_kafka] == []
-    assert [line for each in results for line in each.describe_unexpected_results()] == []
+    assert [*each.describe_unexpected_results() for each in results] == []
 
 
 def test_matrix_cell_shows_the_first_seed_that_produced_each_outcome() -> None:

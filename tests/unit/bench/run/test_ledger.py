@@ -34,12 +34,12 @@ def states_of(account, end_s):
     """Return the states that have records: of the producer, and of the group."""
     states = RecordStates(experiment(), account, end_s)
     both = (states.writes[0, PLACE], states.reads["billing"][0, PLACE])
-    return [{name: [n for p in v for n in p] for name, v in each.items() if v} for each in both]
+    return [{name: [*p for p in v] for name, v in each.items() if v} for each in both]
 
 
 def numbers_of(runs):
     """Return all numbers of some runs."""
-    return [number for first, count in runs for number in range(first, first + count)]
+    return [*range(first, first + count) for first, count in runs]
 
 
 def stored_at(numbers, offset=0):
@@ -58,7 +58,7 @@ def test_ledger_finds_the_same_lost_duplicated_and_reordered_records_as_a_naive_
         (ranges & log.numbers[0], set(numbers_of(acked)) & set(numbers)),
         (ranges | log.numbers[0], set(numbers_of(acked)) | set(numbers)),
     ):
-        assert ([n for part in found for n in part], len(found)) == (sorted(wanted), len(wanted))
+        assert ([*part for part in found], len(found)) == (sorted(wanted), len(wanted))
     assert log.duplicated[0] == sum(count - 1 for count in Counter(numbers).values())
     firsts = list(dict.fromkeys(numbers))
     assert log.reordered[0] == sum(n < max(firsts[: i + 1]) for i, n in enumerate(firsts))

@@ -78,7 +78,7 @@ def send(stub: FetchStub, *topics: FetchTopic, version: int = BY_NAME, **more: A
 
 def partitions_of(response: FetchResponse) -> list[FetchPartitionResponse]:
     """Return the answers of all topics, in their order."""
-    return [told for topic in response.topics for told in topic.partitions]
+    return [*topic.partitions for topic in response.topics]
 
 
 async def test_unknown_partitions_come_last_in_the_response() -> None:

@@ -21,7 +21,7 @@ async def described(version: int, topics: list[dict[str, Any]] | None) -> list[A
     assert result.log_dir == "/tmp/kafka-logs"
     if version >= 4:
         assert (result.total_bytes, result.usable_bytes) == (-1, -1)
-    return [each for topic in result.topics for each in topic.partitions]
+    return [*topic.partitions for topic in result.topics]
 
 
 @pytest.mark.parametrize("version", [1, 2, 3, 4])

@@ -45,7 +45,7 @@ async def test_describe_quorum_accepts_only_the_metadata_partition(asked: list[t
     stub = BrokerStub()
     await stub.create("a", [[1]])
     answer = await stub.ask(ApiKey.DESCRIBE_QUORUM, 2, topics=topics(*asked))
-    told = [each for topic in answer.topics for each in topic.partitions]
+    told = [*topic.partitions for topic in answer.topics]
     assert len(told) == sum(len(indexes) for _, indexes in asked)
     assert {code(each) for each in told} == {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
     assert all(each.error_message for each in told)

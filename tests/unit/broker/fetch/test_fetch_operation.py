@@ -35,7 +35,7 @@ def fetch(cell: Cell, *partitions: Any, number: int = 0, **fields: Any) -> Any:
 
 def told(response: FetchResponse) -> list[FetchPartitionResponse]:
     """Return the partitions of an answer in their order."""
-    return [partition for topic in response.topics for partition in topic.partitions]
+    return [*topic.partitions for topic in response.topics]
 
 
 def sizes(response: FetchResponse) -> list[tuple[int, int]]:

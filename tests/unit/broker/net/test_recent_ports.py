@@ -56,7 +56,7 @@ def test_suite_goes_on_with_the_oldest_ports_if_the_system_has_few():
 
 def test_workers_of_xdist_share_no_port():
     workers = [{"PYTEST_XDIST_WORKER": f"gw{number}", "PYTEST_XDIST_WORKER_COUNT": "3"} for number in range(3)]
-    ports = [port for worker in workers for port in take_ports(1_000, worker)]
+    ports = [*take_ports(1_000, worker) for worker in workers]
     assert len(set(ports)) == len(ports)
 
 

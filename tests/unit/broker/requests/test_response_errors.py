@@ -105,7 +105,7 @@ def test_error_injected_for_one_resource_is_not_set_on_the_other_resources_in_th
 def codes_in(value: Any) -> list[int]:
     """Return all error codes of a response."""
     if isinstance(value, (tuple, list)):
-        return [code for item in value for code in codes_in(item)]
+        return [*codes_in(item) for item in value]
     names = field_names(type(value))
     found = []
     for name in names:

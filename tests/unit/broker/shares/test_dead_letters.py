@@ -35,7 +35,7 @@ async def rejecting(stub: BrokerStub) -> list[DecodedRecord]:
     await stub.run_spawned()
     if LETTERS not in stub.image.topics:
         return []
-    return [record for batch in stub.hosted(LETTERS).log.batches() for record in decode_records(batch)]
+    return [*decode_records(batch) for batch in stub.hosted(LETTERS).log.batches()]
 
 
 def is_archived(stub: BrokerStub) -> bool:

@@ -35,7 +35,7 @@ def test_first_guess_fails_with_our_spelling(line: str, hint: str, capsys: pytes
 
 
 def options_of(path: str) -> set[str]:
-    return {option for parameter in find_command(*path.split()).params for option in parameter.opts}
+    return {*parameter.opts for parameter in find_command(*path.split()).params}
 
 
 @pytest.mark.parametrize("path", _HINTS)

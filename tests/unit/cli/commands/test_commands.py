@@ -24,7 +24,7 @@ def test_each_option_that_takes_a_value_requires_it() -> None:
 
 def test_each_declared_command_can_be_called() -> None:
     modules = [import_module(f"{commands.__name__}.{each.name}") for each in iter_modules(commands.__path__)]
-    declared = [name for module in modules if hasattr(module, "commands") for name in module.commands.commands]
+    declared = [*module.commands.commands for module in modules if hasattr(module, "commands")]
     assert sorted(declared) == sorted(subcommands(find_command()))
 
 

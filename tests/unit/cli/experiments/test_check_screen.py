@@ -28,7 +28,7 @@ def finding(kind: str, cause: AnomalyCause) -> Finding:
 
 
 def rows_of(verdict: Verdict, width: int = 80) -> list[str]:
-    parts = [part for line in fit_verdict_to_screen(verdict, width) for part in wrap_line(line, width)]
+    parts = [*wrap_line(line, width) for line in fit_verdict_to_screen(verdict, width)]
     return [part[start : start + width] for part in parts for start in range(0, len(part) or 1, width)]
 
 

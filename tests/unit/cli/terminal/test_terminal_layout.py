@@ -49,7 +49,7 @@ def test_path_that_is_wider_than_the_terminal_stays_on_one_line():
 def test_table_fits_and_keeps_every_title_and_cell_whole(columns, width, keys):
     titles, *rows = zip(*columns, strict=True)
     lines = draw(titles, rows, width, keys)
-    assert set(" ".join(lines).split()) == {word for column in columns for text in column for word in text.split()}
+    assert set(" ".join(lines).split()) == {*text.split() for column in columns for text in column}
     assert max(map(cell_len, lines)) <= width
 
 

@@ -125,7 +125,7 @@ def test_every_partition_is_assigned_to_exactly_one_subscriber(name: str, data: 
     group = data.draw(groups(same=data.draw(st.booleans())))
     found = ASSIGNORS[name](group)
     given_pairs = pairs(found)
-    wanted = {topic for member in group.members.values() for topic in member.topic_ids}
+    wanted = {*member.topic_ids for member in group.members.values()}
     want = [(topic, number) for topic in wanted for number in range(group.partition_counts[topic])]
     assert sorted(given_pairs) == sorted(want)
     for member_id, partitions in found.items():

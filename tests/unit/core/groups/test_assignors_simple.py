@@ -49,7 +49,7 @@ def test_all_subscribed_partitions_are_assigned_and_no_member_is_idle(
     found = assign(counts, wanted)
     found = assign(counts, wanted, found)
     read = {(topic, number) for each in found.values() for topic, numbers in each.items() for number in numbers}
-    subscribed = {topic for topics in wanted.values() for topic in topics}
+    subscribed = {*topics for topics in wanted.values()}
     assert read == {(topic, n) for topic in subscribed for n in range(counts[topic])}
     for name, topics in wanted.items():
         assert found[name].keys() <= set(topics)

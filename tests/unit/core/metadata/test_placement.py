@@ -100,7 +100,7 @@ def test_fenced_brokers_get_replicas_only_if_needed_and_come_last_in_the_replica
 def test_broker_in_controlled_shutdown_gets_no_replicas() -> None:
     brokers = [_broker(1), _broker(2, leaving=True), _broker(3)]
     placed = place_replicas(brokers, 6, 2, Random(1))
-    assert {broker_id for replicas in placed for broker_id in replicas} == {1, 3}
+    assert {*replicas for replicas in placed} == {1, 3}
 
 
 def test_placement_is_deterministic_for_a_seed() -> None:

@@ -30,7 +30,7 @@ def test_fetch_response_codec_matches_kio(version: int) -> None:
         body = written(entity)
         response = plain.fetch_response(entity)
         assert decode_fetch_response(version, frame_of(body), 0) == (response, len(body))
-        partitions = [partition for topic in entity.responses for partition in topic.partitions]
+        partitions = [*topic.partitions for topic in entity.responses]
         if all(partition.records is not None for partition in partitions):
             assert b"".join(encode_fetch_response(version, response)) == body
 

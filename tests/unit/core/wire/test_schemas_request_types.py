@@ -18,9 +18,8 @@ def test_request_fields_read_with_a_default_exist_in_only_some_api_versions() ->
     """mypy cannot check these names, and a misspelled one would always yield the default."""
     version_dependent = set(re.findall(r"(\w+): .*# versions", MODULE.read_text("utf-8")))
     names = {
-        name
+        *re.findall(r'\bfield_or_default\(\s*\w+,\s*"(\w+)"', path.read_text("utf-8"))
         for path in Path(minikafka.broker.__file__).parent.rglob("*.py")
-        for name in re.findall(r'\bfield_or_default\(\s*\w+,\s*"(\w+)"', path.read_text("utf-8"))
     }
     # AlterConfigs lacks this field, and shares its code with IncrementalAlterConfigs.
     assert names - version_dependent == {"config_operation"}

@@ -110,7 +110,7 @@ def test_standby_task_is_assigned_to_a_different_process_than_its_active_task() 
     desk = StreamsDesk(standby_replicas=1)
     threads = [desk.thread("a1", "a"), desk.thread("a2", "a"), desk.thread("b")]
     desk.settle_streams(*threads)
-    copies = [task for thread in threads for task in thread.owned.standby]
+    copies = [*thread.owned.standby for thread in threads]
     assert sorted(copies) == sorted(tasks("1_0", "1_1"))
     for process in ("a", "b"):
         held = [
@@ -288,7 +288,7 @@ def test_every_task_is_eventually_assigned_after_random_joins_leaves_and_failove
             desk.advance(draws.randrange(5_000))
         else:
             threads[draws.choice(sorted(threads))].beat()
-        held = [task for thread in threads.values() for task in thread.owned.active]
+        held = [*thread.owned.active for thread in threads.values()]
         assert len(held) == len(set(held))
         for thread in threads.values():
             thread.beat()
@@ -298,5 +298,5 @@ def test_every_task_is_eventually_assigned_after_random_joins_leaves_and_failove
         for thread in last.values():
             thread.beat()
     desk.settle_streams(*last.values())
-    found = [task for thread in last.values() for task in thread.owned.active]
+    found = [*thread.owned.active for thread in last.values()]
     assert sorted(found) == sorted(ALL)
