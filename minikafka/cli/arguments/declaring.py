@@ -32,11 +32,7 @@ class Option(_CompletesFiles, click.Option):
 
 
 class Argument(_CompletesFiles, click.Argument):
-    """An argument with a help text, which click has only from release 8.5."""
-
-    def __init__(self, *args: Any, help: str, **attributes: Any) -> None:
-        super().__init__(*args, **attributes)
-        self.help = help
+    """An argument for which the shell offers file names."""
 
 
 def option[F: Callable[..., Any]](*names: str, **attributes: Any) -> Callable[[F], F]:
@@ -46,8 +42,7 @@ def option[F: Callable[..., Any]](*names: str, **attributes: Any) -> Callable[[F
 
 def argument[F: Callable[..., Any]](name: str, **attributes: Any) -> Callable[[F], F]:
     """Return a decorator that adds an `Argument` to a command."""
-    # Early releases of click 8.1 forget `cls` if a decorator of theirs is used again.
-    return lambda command: click.argument(name, cls=Argument, **attributes)(command)  # noqa: PLW0108
+    return click.argument(name, cls=Argument, **attributes)
 
 
 class Command(click.Command):

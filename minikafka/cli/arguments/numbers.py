@@ -10,7 +10,7 @@ _TIMEOUT_S_MAX = 2_000_000.0
 """About 23 days. Sockets and Kafka's requests count their timeouts in 32 bits of milliseconds."""
 
 
-class Number(click.ParamType):  # type: ignore[type-arg]  # older releases of click take no type arguments
+class Number(click.ParamType[float]):
     """An `int` or a `float` within limits, which default to those of 64 bits."""
 
     name = "number"

@@ -8,9 +8,9 @@ from urllib.parse import urlencode
 
 from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.control.duplicates_screen import COMMAND, Findings, is_application_topic, show_findings
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
+from minikafka.cli.discovery.api_client import ApiClient, Unavailable
 from minikafka.cli.discovery.cluster_lookup import find_cluster_addresses
-from minikafka.cli.terminal.failures import CommandFailed, translate_errors
+from minikafka.cli.terminal.failures import translate_errors
 lazy from minikafka.cli.control.remote_duplicates import find_api_or_compare
 lazy from minikafka.cli.data.target import ConnectionOptions
 
@@ -50,6 +50,3 @@ def _ask_api(api: ApiClient, findings: Findings) -> None:
             findings.answers.append(api.get(f"/v1/duplicates?{urlencode(query, errors='surrogateescape')}"))
         except Unavailable as error:
             findings.problems[str(topic)] = str(error)
-        except RouteUnknown as error:
-            message = "this cluster runs an earlier release, which does not list duplicates; start it again"
-            raise CommandFailed(COMMAND, message) from error

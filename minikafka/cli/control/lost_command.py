@@ -11,7 +11,7 @@ from minikafka.cli.control.missed_command import show_missed_records
 from minikafka.cli.control.record_preview import preview
 from minikafka.cli.control.replay_advice import ReplayAddress, describe_left_out, show_groups, show_replay
 from minikafka.cli.data.missed_notes import mention_missed_records
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
+from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed, translate_errors
 from minikafka.cli.terminal.output import (
@@ -58,9 +58,6 @@ def print_losses(
             return code
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"cannot know what was lost. {_ONLY_UP_KNOWS} Here, {error}") from error
-    except RouteUnknown as error:
-        message = "this cluster runs an earlier release, which does not track lost records; start it again"
-        raise CommandFailed(COMMAND, message) from error
 
 
 def _get_losses(api: ApiClient, query: Mapping[str, object]) -> Any:

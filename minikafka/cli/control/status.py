@@ -15,7 +15,6 @@ from minikafka.cli.control.cluster_state import (
 )
 from minikafka.cli.control.rows import BROKER_COLUMNS, broker_row, mark_state, print_rows
 from minikafka.cli.data.likely_causes import fetch_likely_causes
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.tokens import find_console_url
 from minikafka.cli.terminal.output import (
@@ -34,8 +33,9 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster, its brokers, partitions and groups."""
     with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
         now = fetch_cluster_snapshot(api, internal=True)
-        losses, doubts = _fetch_losses(api)
+        lost = api.get("/v1/losses?limit=0")
         causes, cause_doubts = fetch_likely_causes(api)
+    losses, doubts = lost["losses"], lost["doubts"]
     unknown = {**now.unknown, **({"losses": doubts[0]} if doubts else {})}
     if cause_doubts and not causes:
         # What hides another part also hides its causes, and one sentence can name both.
@@ -56,10 +56,9 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
         for topic, partition in partitions
         if not (is_stdout_terminal() and topic["internal"] and high_watermark(partition) is not None)
     ]
-    # The cluster may be of an earlier release, which lacks "controllers" and "quorum_problem".
     tables: Mapping[Sequence[str], Sequence[Sequence[str]]] = {
         BROKER_COLUMNS: list(map(broker_row, now.brokers)),
-        ("controller", "state"): [(str(node["id"]), mark_state(node)) for node in cluster.get("controllers", ())],
+        ("controller", "state"): [(str(node["id"]), mark_state(node)) for node in cluster["controllers"]],
         ("partition", "leader", "epoch", "replicas", "isr", "high_watermark"): shown,
         ("lost", "records", "offsets", "reason"): list(map(_loss_row, losses)),
         ("group", "type", "state", "lag"): list(map(_group_row, now.groups)),
@@ -73,7 +72,7 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
     else:
         show_lines([f"causes count={len(causes)}"] if causes else [])
         show_lines([*(f"unknown {part}" for part in unknown), f"console url={api.url}/"])
-    for problem in filter(None, [*describe_halts(now), cluster.get("quorum_problem")]):
+    for problem in filter(None, [*describe_halts(now), cluster["quorum_problem"]]):
         print_to_stderr(Harm(f"minikafka status: {problem}"))
     for sentence in describe_unknown_parts(unknown):
         print_to_stderr(f"minikafka status: {sentence}")
@@ -88,15 +87,6 @@ def _show_further_commands(hidden_partitions: int, causes: int, *, has_losses: b
         show_text("\nTo see the lost records and their causes, run: minikafka lost")
     if causes:
         show_text(f"\nTo see {format_count(causes, 'likely cause')} of a failure, run: minikafka summary")
-
-
-def _fetch_losses(api: ApiClient) -> tuple[Sequence[Mapping[str, Any]], Sequence[str]]:
-    """Return the losses, and the reasons for which there may be more."""
-    try:
-        answer = api.get("/v1/losses?limit=0")
-    except RouteUnknown:
-        return [], []
-    return answer["losses"], answer["doubts"]
 
 
 def _partition_row(topic: Mapping[str, Any], partition: Mapping[str, Any]) -> Sequence[str]:

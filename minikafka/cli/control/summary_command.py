@@ -2,10 +2,8 @@
 
 from contextlib import closing
 
-from minikafka.cli.data.likely_causes import EARLIER_RELEASE
-from minikafka.cli.discovery.api_client import RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
-from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
+from minikafka.cli.terminal.failures import ClusterUnreachable
 from minikafka.cli.terminal.output import show_text
 from minikafka.cli.terminal.text import harm_if
 
@@ -24,8 +22,6 @@ def print_summary(url: str | None, servers: str | None, timeout_s: float) -> int
             summary = api.get("/v1/summary")
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"cannot know the likely causes. {_ONLY_UP_KNOWS} Here, {error}") from error
-    except RouteUnknown as error:
-        raise CommandFailed(COMMAND, EARLIER_RELEASE) from error
     for line in summary["text"].split("\n"):
         show_text(harm_if(line in summary["causes"], line))
     return 0

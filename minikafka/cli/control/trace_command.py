@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager, nullcontext, suppress
 from urllib.parse import urlencode
 
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
+from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed
 from minikafka.cli.terminal.output import progress_bar, show_verdict
@@ -31,14 +31,10 @@ def print_trace(text: str, topic: str | None, url: str | None, servers: str | No
         api = find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"{_ONLY_UP_KNOWS} Here, {error}") from error
-    try:
-        with closing(api):
-            api.describe_cluster()  # fails if another program has the address
-            with _show_progress(api.url, query, timeout_s) if sys.stderr.isatty() else nullcontext():
-                answer = api.get(f"/v1/trace?{query}")
-    except RouteUnknown as error:
-        message = "this cluster runs an earlier release, which does not trace records; start it again"
-        raise CommandFailed(COMMAND, message) from error
+    with closing(api):
+        api.describe_cluster()  # fails if another program has the address
+        with _show_progress(api.url, query, timeout_s) if sys.stderr.isatty() else nullcontext():
+            answer = api.get(f"/v1/trace?{query}")
     show_verdict(answer["text"])
     return 0 if answer["matches"] else 1
 

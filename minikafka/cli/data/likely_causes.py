@@ -3,16 +3,11 @@
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
-
-EARLIER_RELEASE = "this cluster runs an earlier release, which has no summary; start it again"
+from minikafka.cli.discovery.api_client import ApiClient
 
 
 def fetch_likely_causes(api: ApiClient, group: str | None = None) -> tuple[Sequence[str], Sequence[str]]:
     """Return the likely causes of the cluster or of one group, and the reasons for which there may be more."""
     query = "" if group is None else f"?{urlencode({'group': group}, errors='surrogateescape')}"
-    try:
-        summary = api.get(f"/v1/summary{query}")
-    except RouteUnknown:
-        return [], [EARLIER_RELEASE]
+    summary = api.get(f"/v1/summary{query}")
     return summary["causes"], summary["doubts"]

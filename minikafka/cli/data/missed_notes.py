@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown, Unavailable
+from minikafka.cli.discovery.api_client import ApiClient, Unavailable
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_text
 from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import escape_control_characters, format_count, name_some
@@ -27,8 +27,6 @@ def mention_missed_records(
     query = "" if group is None else f"?{urlencode({'group': group}, errors='surrogateescape')}"
     try:
         answer = api.get(f"/v1/groups/missed-totals{query}")
-    except RouteUnknown:  # the cluster runs an earlier release
-        return []
     except Unavailable as error:
         print_to_stderr(f"Whether a group has missed records is unknown: {error}")
         return []

@@ -9,12 +9,10 @@ from urllib.parse import urlsplit
 from minikafka.cli.discovery.tokens import find_http_token
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
+from minikafka.version import __version__
 
 _ANSWER_BYTES_MAX = 256 << 20
-
-
-class RouteUnknown(CommandFailed):
-    """The cluster runs an earlier release, which lacks the route."""
+_OPENAPI_PATH = "/v1/openapi.json"
 
 
 class Unavailable(CommandFailed):
@@ -94,8 +92,21 @@ class ApiClient:
             message = f"{self.url} is not the HTTP API of minikafka"
             raise ClusterUnreachable(self._command, message) from error
         if response.status >= 400:
-            raise _error_from_response(self._command, response.status, value)
+            failure = _error_from_response(self._command, response.status, value)
+            if "there is no such path" in str(failure) and path != _OPENAPI_PATH:
+                self._require_same_release()
+            raise failure
         return value
+
+    def _require_same_release(self) -> None:
+        """Fail if the cluster runs another release than this command. That matters only if it lacks a route."""
+        version = self.get(_OPENAPI_PATH)["info"]["version"]
+        if version != __version__:
+            raise CommandFailed(
+                self._command,
+                f"the cluster runs minikafka {version}, which lacks a part of the HTTP API that this command needs; "
+                f"stop the cluster, and start it again with {__version__}",
+            )
 
 
 def _error_from_response(command: str, status: int, value: Any) -> CommandFailed:
@@ -110,4 +121,4 @@ def _error_from_response(command: str, status: int, value: Any) -> CommandFailed
     if status == 504:  # the likely causes of a failed wait follow its condition
         condition, *causes = message.split("\n")
         return CommandFailed(command, condition, causes)
-    return (RouteUnknown if "there is no such path" in message else CommandFailed)(command, message)
+    return CommandFailed(command, message)

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
+from minikafka import __version__
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.terminal.failures import CommandFailed
 
@@ -14,15 +15,16 @@ pytestmark = pytest.mark.realtime
 
 
 @contextmanager
-def server(answer: bytes) -> Iterator[str]:
-    """Serve one connection with these bytes; yield the URL."""
+def server(*answers: bytes) -> Iterator[str]:
+    """Answer the requests of one connection with these bytes; yield the URL."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
 
         def serve() -> None:
             connection, _ = listener.accept()
             with connection:
-                connection.recv(10_000)
-                connection.sendall(answer)
+                for answer in answers:
+                    connection.recv(10_000)
+                    connection.sendall(answer)
 
         thread = threading.Thread(target=serve)
         thread.start()
@@ -50,6 +52,22 @@ def test_unexpected_server_response_gives_a_clear_error(answer: bytes, said: str
         api = ApiClient("minikafka x", url, 5.0)
         with pytest.raises(CommandFailed, match=said):
             api.get("/")
+        api.close()
+
+
+@pytest.mark.parametrize(
+    ("version", "said"),
+    [
+        ("0.9.0", f"runs minikafka 0.9.0, .* start it again with {__version__}"),
+        (__version__, "^NOT_FOUND: there is no"),
+    ],
+)
+def test_unknown_route_names_the_release_of_the_cluster_if_it_differs(version: str, said: str) -> None:
+    unknown = http(404, b'{"error": {"name": "NOT_FOUND", "message": "there is no such path"}}')
+    with server(unknown, http(200, b'{"info": {"version": "%b"}}' % version.encode())) as url:
+        api = ApiClient("minikafka x", url, 5.0)
+        with pytest.raises(CommandFailed, match=said):
+            api.get("/v1/summary")
         api.close()
 
 
