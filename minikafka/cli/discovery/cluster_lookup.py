@@ -46,7 +46,7 @@ from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.core.base.cluster_variables import BROKERS_VARIABLE, CONFIG_VARIABLE, HTTP_VARIABLE, REGISTRY_VARIABLE
 from minikafka.system import join_shell_command
-lazy from minikafka.cli.discovery.bootstrap import DEFAULT_PORT, cluster_id_at
+lazy from minikafka.cli.discovery import bootstrap
 lazy from minikafka.cli.discovery.declared_addresses import DeclaredAddresses, read_declared_addresses
 lazy from minikafka.cli.discovery.start_request import format_restart_command
 lazy from minikafka.cli.settings.broker_settings import read_properties
@@ -219,7 +219,7 @@ def _print_once(note: str) -> None:
 def _has_default_address(cluster: RecordedCluster, option: AddressOption) -> bool:
     if option == "--http":
         return has_default_http_api(cluster)
-    return share_a_broker(f"127.0.0.1:{DEFAULT_PORT}", cluster.bootstrap_servers)
+    return share_a_broker(f"127.0.0.1:{bootstrap.DEFAULT_PORT}", cluster.bootstrap_servers)
 
 
 def _declared_address_in_use(command: str, option: AddressOption) -> str | None:
@@ -258,7 +258,7 @@ def _describe_cluster_if_same(
         if share_a_broker(servers, described["bootstrap_servers"]):
             return described
         # The address may be that of another listener of the same brokers.
-        if cluster_id_at(servers, brokers.security, timeout_s) == described["cluster_id"]:
+        if bootstrap.cluster_id_at(servers, brokers.security, timeout_s) == described["cluster_id"]:
             return described
     return None
 
@@ -274,7 +274,7 @@ def _broker_to_try(command: str, declared: DeclaredAddresses) -> str | None:
     """Return the declared broker; None if it is the default one, for which `connect` has fallbacks."""
     if declared.broker is None:
         raise ClusterUnreachable(command, f"{_NO_ADDRESS}; {advise_start('--bootstrap-server')}")
-    return None if declared.broker == f"127.0.0.1:{DEFAULT_PORT}" else declared.broker
+    return None if declared.broker == f"127.0.0.1:{bootstrap.DEFAULT_PORT}" else declared.broker
 
 
 def _find_declared_http_api(

@@ -76,3 +76,32 @@ def test_stored_classes_can_be_decoded_after_their_modules_were_forgotten():
             msgspec.json.Decoder(StoredWatermark)
     """
     run_program(code)
+
+
+_FREEZE = """
+    import sys
+    import freezegun
+    import minikafka
+
+    def ours():
+        return {name for name in sys.modules if name.startswith("minikafka")}
+
+    def test_freezing():
+        before = ours()
+        with freezegun.freeze_time("2020-01-01"):
+            assert ours() == before
+        with minikafka.Cluster(topics=["orders"]) as cluster:
+            cluster.produce("orders", b"tea")
+        before = ours()
+        with freezegun.freeze_time("2020-01-01"):
+            assert ours() == before
+"""
+
+
+def test_freezegun_resolves_no_lazy_import():
+    run_program(f"{_FREEZE}\n    test_freezing()")
+
+
+def test_freezegun_resolves_no_lazy_import_of_the_plugin(tmp_path):
+    """pytest loads the plugin's modules with its own finder."""
+    assert "1 passed" in run_pytest(tmp_path, {"test_shop.py": _FREEZE}).stdout

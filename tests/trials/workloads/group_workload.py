@@ -13,7 +13,8 @@ from typing import Any
 
 lazy import aiokafka.errors
 lazy import aiokafka.structs
-lazy from aiokafka.coordinator.assignors import range, roundrobin
+lazy from aiokafka.coordinator.assignors import range as range_assignor
+lazy from aiokafka.coordinator.assignors import roundrobin
 lazy from aiokafka.coordinator.assignors.sticky import sticky_assignor
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
@@ -455,7 +456,7 @@ class _AiokafkaMember:
 def _new_assignor_class(name: str) -> Any:
     """Return a new subclass of an assignor, because the sticky one keeps state in its class."""
     known = {
-        "range": range.RangePartitionAssignor,
+        "range": range_assignor.RangePartitionAssignor,
         "roundrobin": roundrobin.RoundRobinPartitionAssignor,
         "sticky": sticky_assignor.StickyPartitionAssignor,
     }

@@ -112,7 +112,7 @@ def test_container_runs_a_whole_cluster_or_one_broker_depending_on_voters_and_st
     monkeypatch.setattr(os, "environ", {"KAFKA_CONTROLLER_QUORUM_VOTERS": voters})
     monkeypatch.setattr(container_volumes, "DATA_DIRECTORIES", ("/none", str(data)))
     monkeypatch.setattr(os.path, "ismount", lambda path: path == tmp_path)
-    monkeypatch.setattr("minikafka.cli.serving.broker_command.run_broker", lambda typed: ("broker", typed.data))
+    monkeypatch.setattr(container, "run_broker", lambda typed: ("broker", typed.data))
     with nullcontext() if runs else pytest.raises(UsageFailed, match="or an empty volume"):
         found = container.start_from_container_environment(UpOptions(topics=topics), lambda given: ("up", given.data))
         assert found == (runs, str(data))

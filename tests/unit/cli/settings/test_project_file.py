@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli import main
-from minikafka.cli.detached import foreground_project
-from minikafka.cli.serving import up
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.system import shell_command_in_directory
 
@@ -52,10 +50,13 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def start(monkeypatch: pytest.MonkeyPatch) -> Start:
     """Return a function that gives the options and the directory with which `up` would run."""
     seen = []
-    monkeypatch.setattr(up, "run_cluster_until_signal", lambda options, *_: seen.append((options, Path.cwd())) or 0)
-    monkeypatch.setattr(
-        foreground_project, "run_project_in_foreground", lambda request, _: up.run_cluster_until_signal(request.options)
-    )
+
+    def serve(options: UpOptions, *_: object) -> int:
+        seen.append((options, Path.cwd()))
+        return 0
+
+    monkeypatch.setattr("minikafka.cli.start.run_cluster_until_signal", serve)
+    monkeypatch.setattr("minikafka.cli.start.run_project_in_foreground", lambda request, _: serve(request.options))
 
     def run(line: str = "") -> tuple[UpOptions, Path]:
         assert main(["up", *line.split()]) == 0

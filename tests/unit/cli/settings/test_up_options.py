@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.cli import start
 from minikafka.cli.command_line import run_command_line
+from minikafka.cli.commands import cluster
 from minikafka.cli.serving import broker_command
 from minikafka.cli.settings.project_file import read_declared_options
 from minikafka.cli.settings.up_options import UP_OPTIONS, BrokerArguments, OptionDefinition, UpOptions
@@ -18,7 +18,7 @@ from minikafka.cli.terminal.failures import UsageFailed
 def started(monkeypatch: pytest.MonkeyPatch) -> list[tuple[UpOptions, set[str]]]:
     """Return the options of each `up`, with the names of those that were typed."""
     seen: list[tuple[UpOptions, set[str]]] = []
-    monkeypatch.setattr(start, "start_cluster", lambda options, typed: seen.append((options, set(typed))) or 0)
+    monkeypatch.setattr(cluster, "start_cluster", lambda options, typed: seen.append((options, set(typed))) or 0)
     return seen
 
 
