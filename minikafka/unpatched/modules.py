@@ -104,6 +104,9 @@ def install_module_keeper(*, first: bool = False) -> None:
     if _KEEPER in sys.meta_path:
         sys.meta_path.remove(_KEEPER)
     sys.meta_path.insert(0 if first or PathFinder not in sys.meta_path else sys.meta_path.index(PathFinder), _KEEPER)
+    for name, module in sys.modules.copy().items():  # another finder has loaded these
+        if name.startswith("minikafka.") and "__dir__" not in vars(module):
+            hide_lazy_names(vars(module))
 
 
 def new_instance_of_c_module(name: str) -> Any:
