@@ -97,7 +97,7 @@ def forward_with_broker_id[**P, T](method: Callable[Concatenate[Any, int, P], T]
             raise
 
     forwarded = _copy_method_metadata(method, forward)
-    signature = inspect.signature(method, annotation_format=Format.STRING)
+    signature = inspect.signature(method, annotation_format=Format.FORWARDREF)
     parameters = [parameter for parameter in signature.parameters.values() if parameter.name != "broker"]
     vars(forwarded)["__signature__"] = signature.replace(parameters=parameters)
     return forwarded

@@ -4,7 +4,7 @@
 and the limits of each option.
 """
 
-from annotationlib import Format, get_annotations
+from annotationlib import get_annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -159,10 +159,16 @@ def _define_options(
     options_class: type[Struct], sections: Mapping[str, Mapping[str, Help]]
 ) -> dict[str, OptionDefinition]:
     """Return the definition of each field that has a help, by the field's name."""
-    kinds = {"bool": bool, "int": int, "int | tuple[int, ...]": int, "str": str, "tuple[str, ...]": tuple}
-    annotations = get_annotations(options_class, format=Format.STRING)
+    kinds = {
+        bool | None: bool,
+        int | None: int,
+        int | tuple[int, ...] | None: int,
+        str | None: str,
+        tuple[str, ...] | None: tuple,
+    }
+    annotations = get_annotations(options_class)
     return {
-        name: OptionDefinition(flags_for_field(name), kinds[annotations[name].removesuffix(" | None")], text, title)
+        name: OptionDefinition(flags_for_field(name), kinds[annotations[name] | None], text, title)
         for title, section in sections.items()
         for name, text in section.items()
     }
