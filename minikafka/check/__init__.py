@@ -21,6 +21,7 @@ differs between those runs is not compared. If there is no usable baseline, the 
 Start with `checking.py`, which chooses the runner, and `program_check.py`, which
 directs the runs of a program. `input/` makes the records, and `observation/` records a run. Then read
 `baselines/baseline_reading.py` and the judge, `judging/run_findings.py`. `anomaly_cause.py` lists the
-causes, each with the facts from `evidence.py` that it needs, and `cures.py` fits their cures to a program.
+causes, each with the facts from `evidence.py` that it needs, and `cures.py` chooses their cures from the catalogue in
+`advice/`. `remarks.py` has what a verdict says besides its findings.
 docs/maintainers/design/0031-what-a-pass-means.md explains what a pass proves.
 """

@@ -1,29 +1,30 @@
 """The causes of lost, repeated or misread records in an application, each with its evidence and its cures."""
 
 from collections.abc import Sequence, Set
-from enum import StrEnum
-from typing import Any
+from enum import Enum
+from typing import Any, override
 
 from msgspec import Struct
 
-from minikafka.check import cures
+from minikafka.advice import cures
+from minikafka.advice.cure import Cure
+from minikafka.advice.reasons import DEPARTURES, DepartureReason
 from minikafka.check.evidence import Fact
-from minikafka.cluster.reports.departure_words import DEPARTURES
 
 _EARLY_COMMIT = (Fact.DELIVERED, Fact.COMMITTED, Fact.UNACKNOWLEDGED)
 
 
-def _loop(departure: str) -> tuple[str, tuple[Fact, ...], str]:
+def _loop(departure: DepartureReason) -> tuple[str, tuple[Fact, ...], Cure]:
     """Return the cause of an endless loop in the words of the cluster's summary."""
     cause, cure = DEPARTURES[departure]
     sentence = f"the program gets the same record again and again, because each time its consumer {cause}."
-    return sentence, (Fact.LOOPING, Fact.DROPPED_OUT), cure[0].lower() + cure[1:]
+    return sentence, (Fact.LOOPING, Fact.DROPPED_OUT), cure
 
 
-class AnomalyCause(StrEnum):
-    """The cause of an anomaly. As a string, it is a sentence.
+class AnomalyCause(Enum):
+    """The cause of an anomaly. Its value and its string are a sentence.
 
-    A member consists of that sentence, the facts that a run must show for it, and the measures that prevent it.
+    A member consists of that sentence, the facts that a run must show for it, and the cures that prevent it.
     """
 
     UNKNOWN = ("no known cause fits what the check saw.", ())
@@ -41,7 +42,7 @@ class AnomalyCause(StrEnum):
     HIGHEST_OFFSET = (
         "the offset of a later record was committed while this one was still being processed.",
         (*_EARLY_COMMIT, Fact.LATER_RECORD_FINISHED),
-        "commit only up to the first record that is not processed yet",
+        cures.COMMIT_UP_TO_UNPROCESSED,
     )
     NOT_FLUSHED = (
         "the program committed the offset, and ended before the result was written.",
@@ -64,55 +65,55 @@ class AnomalyCause(StrEnum):
     SOUGHT_PAST = (
         "the consumer moved past the record without receiving it.",
         (Fact.PASSED_OVER,),
-        "wait for the committed offset, and do not seek after a restart or a rebalance",
+        cures.DO_NOT_SEEK,
     )
     NOT_ACKNOWLEDGED = (
         "the application sends with acks=0, so it committed without knowing whether the result was written.",
         (Fact.WITHOUT_ACKS, Fact.COMMITTED),
-        f"set acks=all; {cures.COMMIT_AFTER}",
+        cures.ACKS_AND_COMMIT_AFTER,
     )
     ERROR_SWALLOWED = (
         "after a failed write, the program went on without storing this record's result.",
         (Fact.WRITE_FAILED, Fact.UNACKNOWLEDGED),
         cures.CHECK_OUTCOME,
-        "commit only up to the first record whose result is not stored",
+        cures.COMMIT_UP_TO_UNSTORED,
     )
     SAVED_ONLY = (
         "the program saved the record in its database, but did not write its result in time.",
         (Fact.SAVED,),
-        "mark a record as processed only together with its result, or after it",
-        "if the program takes up unfinished records after a longer time, add --late SECONDS",
+        cures.MARK_WITH_RESULT,
+        cures.LATE_UNFINISHED,
     )
     ANSWERED_EARLY = (
         "the program accepted the request, although its result was not stored.",
         (Fact.ACCEPTED, Fact.UNACKNOWLEDGED),
-        "respond only after the write is acknowledged, and with an error if it has failed",
+        cures.RESPOND_AFTER_WRITE,
     )
     TAKEN_FOR_DONE = (
         "the program received the record again after its restart, and committed it without writing a result.",
         (*_EARLY_COMMIT, Fact.EXIT_BETWEEN_DELIVERIES),
-        "mark a record as processed only together with its result, or after it",
+        cures.MARK_WITH_RESULT,
     )
     DROPPED = (
         "the program committed the offset and kept running, but did not store a result for the record.",
         _EARLY_COMMIT,
         cures.COMMIT_STORED,
-        "if the result only takes longer, add --late SECONDS",
+        cures.LATE_RESULT,
     )
     CLIENT_COMMITTED = (
         "the client library committed a transaction in which a broker had refused the result.",
         (Fact.REFUSAL_COMMITTED,),
-        "wait for the result of each send inside the transaction, and abort it after an error",
+        cures.ABORT_AFTER_ERROR,
     )
     NOT_REWOUND = (
         "the program aborted a transaction, and did not go back to the records in it.",
         (Fact.ABORTED_SINCE_DELIVERY,),
-        "after an abort, seek each assigned partition back to its committed offset, or let the program exit",
+        cures.REWIND_AFTER_ABORT,
     )
     SEQUENCE_GAP = (
         "after a refused batch, the client library went on with the next sequence number, so the broker refused this result too.",
         (Fact.SEQUENCE_ERROR,),
-        "wait for the result of each send; after an error, create a new producer or let the program end",
+        cures.NEW_PRODUCER,
     )
     RENUMBERED = (
         "the client library gave a batch the wrong sequence number, so the broker could not tell results from their copies.",
@@ -123,25 +124,25 @@ class AnomalyCause(StrEnum):
         "a broker acknowledged the result, but its transaction was not committed.",
         (Fact.ACKNOWLEDGED, Fact.RESULT_UNCOMMITTED),
         cures.OFFSETS_IN_TRANSACTION,
-        "after a failed transaction, seek back to the committed offsets or let the program end",
+        cures.REWIND_AFTER_FAILURE,
     )
     LOST_ON_THE_WAY = (
         "the application passed the record on to a topic that it reads itself, and wrote no result from there.",
         (Fact.IN_OWN_TOPIC,),
-        "in the consumer of that topic, too, commit only after the result is written",
-        "if that consumer waits before it tries again, add --late SECONDS",
+        cures.COMMIT_AFTER_OWN_TOPIC,
+        cures.LATE_RETRY,
     )
     SET_ASIDE = (
         "the application wrote the record to another topic instead of writing its result.",
         (Fact.IN_OTHER_TOPIC,),
-        "after an error that can pass, write the result again or let the program end",
-        "if records may end in that topic, name it with --dead-letters",
+        cures.WRITE_AGAIN,
+        cures.NAME_DEAD_LETTERS,
     )
     IN_MEMORY = (
         "the program keeps its results only in memory, and commits their offsets.",
         (Fact.GONE_WITH_PROCESS,),
-        "store the results before the commit",
-        "read the topic from its beginning at each start",
+        cures.STORE_BEFORE_COMMIT,
+        cures.READ_FROM_BEGINNING,
     )
     RESULT_VANISHED = (
         "the result was acknowledged and is not in the log any more.",
@@ -151,17 +152,17 @@ class AnomalyCause(StrEnum):
     ONE_REPLICA = (
         "the topic with the result has only one replica, and its broker lost the result.",
         (Fact.LISTED_AS_LOST,),
-        "create the topic with replication factor 3 and min.insync.replicas=2",
+        cures.REPLICATE,
     )
     ONE_IN_SYNC = (
         "only one replica of the topic with the result was in sync, and its broker lost the result.",
         (Fact.LISTED_AS_LOST,),
-        "set min.insync.replicas=2 for the topic with the results",
+        cures.TWO_IN_SYNC,
     )
     UNCLEAN_ELECTION = (
         "a replica without the result became the leader, because the topic allows unclean elections.",
         (Fact.LISTED_AS_LOST,),
-        "set unclean.leader.election.enable=false and min.insync.replicas=2 for the topic with the results",
+        cures.CLEAN_ELECTIONS,
     )
     SKIPPED = (
         "the consumer had no committed offset, and started past the record.",
@@ -172,12 +173,12 @@ class AnomalyCause(StrEnum):
     OFFSETS_UNREAD = (
         "the consumer commits offsets, but did not ask for them when it started again.",
         (Fact.OFFSETS_NOT_ASKED,),
-        "start each partition at the group's committed offset, and not at its beginning or end",
+        cures.START_AT_COMMITTED,
     )
     WRONG_OFFSET = (
         "an offset past the record was committed before the consumer had received the record.",
         (Fact.COMMITTED, Fact.UNDELIVERED),
-        "commit the offset of the last processed record plus 1, each in its own partition",
+        cures.COMMIT_NEXT_OFFSET,
     )
     RETRY = (
         "the producer sent the result again after a lost response, and the broker stored it twice.",
@@ -200,8 +201,8 @@ class AnomalyCause(StrEnum):
     SOUGHT_BACK = (
         "the consumer went back to the record, although a later offset was committed.",
         (Fact.DELIVERED_AFTER_COMMIT,),
-        "wait for the committed offset, and do not seek after a restart or a rebalance",
-        "commit the offset of the last processed record plus 1, each in its own partition",
+        cures.DO_NOT_SEEK,
+        cures.COMMIT_NEXT_OFFSET,
     )
     COMMIT_LATE = (
         "the application ended after it wrote the result and before it committed the offset.",
@@ -217,13 +218,13 @@ class AnomalyCause(StrEnum):
     UNCOMMITTED_AT_STOP = (
         "after SIGTERM, the program ended normally without committing the offset of a written result.",
         (Fact.SIGNALLED, Fact.EXIT_BETWEEN_DELIVERIES),
-        "on SIGTERM, finish the running writes, commit their offsets, and then close the consumer",
+        cures.FINISH_ON_SIGTERM,
         cures.KEYS,
     )
     ONE_BEHIND = (
         "the program commits the offset of a processed record instead of the next offset.",
         (Fact.DELIVERED_AGAIN, Fact.OWN_OFFSET_COMMITTED),
-        "commit the offset of the last processed record plus 1, each in its own partition",
+        cures.COMMIT_NEXT_OFFSET,
     )
     FROM_BEGINNING = (
         "the consumer has no committed offsets of an earlier process, so it read the partition again.",
@@ -252,32 +253,29 @@ class AnomalyCause(StrEnum):
     NOT_REACHED = (
         "the application did not process it, although its offset was never committed.",
         (Fact.UNCOMMITTED, Fact.UNACKNOWLEDGED),
-        "let the program end on an error, so that it is started again",
+        cures.EXIT_ON_ERROR,
     )
     STOPPED_WRITING = (
         "after a failed write, the program kept running but stored no further result: it ignores the error, or hangs.",
         (Fact.WRITE_FAILED, Fact.UNCOMMITTED),
-        f"check {cures.OUTCOME}; after an error, exit, or write again with a new producer",
+        cures.CHECK_OUTCOME_OR_RESTART,
     )
     COUNTED_TWICE = (
         "the numbers are higher than without faults, because records were processed twice.",
         (Fact.VALUES_HIGHER, Fact.WORK_REPEATED),
         cures.TRANSACTION,
-        "store the offset or the id of each record together with the total, and skip known ones",
+        cures.STORE_OFFSET_WITH_TOTAL,
     )
     STATE_LOST = (
         "the results differ from those without faults: the program lost records or a part of its state.",
         (Fact.VALUES_DIFFER, Fact.WORK_INTERRUPTED),
-        (
-            "commit a record only after its change of the state is stored, retry or exit if that write fails, "
-            "and restore any state in memory when partitions are assigned"
-        ),
+        cures.RESTORE_STATE,
     )
     NOT_SENT_AGAIN = (
         "the result was not stored, and the program did not send it again before the run ended.",
         (Fact.UNACKNOWLEDGED,),
-        "mark a record as sent only after a broker has acknowledged it",
-        "if the program takes up claimed records again after a time, shorten that time",
+        cures.MARK_AFTER_WRITE,
+        cures.SHORTEN_CLAIMS,
     )
     LOOP_SLOW = _loop("slow")
     LOOP_SILENT = _loop("silent")
@@ -286,21 +284,25 @@ class AnomalyCause(StrEnum):
     LOOP_SEEKING = (
         "the consumer goes back to the same record again and again, and never commits it.",
         (Fact.LOOPING, Fact.STAYED_IN_GROUP),
-        "limit the attempts for a record; after the last one, write it to a topic for dead letters and commit it",
+        cures.LIMIT_ATTEMPTS,
     )
 
     def __new__(cls, sentence: str, *_: object) -> AnomalyCause:
         """Make the sentence the value, by which JSON and pickle identify the cause."""
-        cause = str.__new__(cls, sentence)
+        cause = object.__new__(cls)
         cause._value_ = sentence
         return cause
 
-    def __init__(self, sentence: str, evidence: tuple[Fact, ...], *measures: str) -> None:
+    def __init__(self, sentence: str, evidence: tuple[Fact, ...], *measures: Cure) -> None:
         if not isinstance(evidence, tuple) or (measures and not evidence):
             raise TypeError(f"the cause {sentence!r} must name its evidence")
         self.sentence = sentence
         self.evidence = frozenset(evidence)
         self.cures = measures
+
+    @override
+    def __str__(self) -> str:
+        return self.sentence
 
     def if_shown_by(self, facts: Set[Fact]) -> AnomalyCause:
         """Return this cause if the facts include its evidence, and otherwise `UNKNOWN`."""

@@ -11,6 +11,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.judging.verdict import ApplicationFailed, Drive, Progress, Verdict
 from minikafka.check.judging.verdict_files import write_junit_and_html_reports
+from minikafka.check.remarks import Remark
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.placeholders import placeholder_warnings
 from minikafka.core.config.keys import ConfigInput
@@ -126,7 +127,7 @@ def run_check_and_write_reports(
     """
     began_s = time.monotonic()  # noqa: TID251 - the user's waiting time
     progress = progress or Progress()
-    remarks = list(placeholder_warnings(options.program))
+    remarks = [Remark(warning) for warning in placeholder_warnings(options.program)]
     check: ProgramCheck | ApplicationCheck
     if options.program:
         check = ProgramCheck(options, progress, run_coroutine or _run_in_new_loop)
@@ -135,7 +136,7 @@ def run_check_and_write_reports(
 
     def finalize_verdict(verdict: Verdict) -> Verdict:
         seconds = time.monotonic() - began_s  # noqa: TID251
-        verdict = replace(verdict, remarks=[*remarks, *verdict.remarks], seconds=seconds)
+        verdict = replace(verdict, notes=[*remarks, *verdict.notes], seconds=seconds)
         write_junit_and_html_reports(options, verdict)
         return verdict
 

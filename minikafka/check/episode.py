@@ -39,6 +39,15 @@ SECOND_EVENTS: Mapping[str, tuple[str, str]] = {
 }
 """The events that can follow a fate, each with its `--fault` and its words in a verdict."""
 
+KILL_MOMENTS = frozendict(
+    {
+        f"{FAULTS['kill']} {when} a {step}": f"{when} a {step}"
+        for when in ("before", "after")
+        for step in ("fetch", "result", "commit")
+    }
+)
+"""The moment of each aimed kill, by the words of that fault in a verdict."""
+
 _EVENT_WORDS = {
     "steady-input": "input that arrives during commits",
     "slow-coordinator": "a restart with a slow coordinator",

@@ -1,10 +1,10 @@
 """The facts that a run can show. Each cause names those that it needs, and is given only if the run has them all."""
 
-from enum import StrEnum
+from enum import Enum
 
 
-class Fact(StrEnum):
-    """Something that the check has observed about a record. As a string, it is a clause of the line `Seen:`."""
+class Fact(Enum):
+    """Something that the check has observed about a record. Its value is a clause of the line `Seen:`."""
 
     DELIVERED = "the record was delivered"
     UNDELIVERED = "the process that committed the record had not received it"

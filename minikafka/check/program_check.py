@@ -41,6 +41,7 @@ from minikafka.check.process.program_input import capture_feed_command_input, di
 from minikafka.check.process.program_name import program_name
 from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
+from minikafka.check.remarks import Remark
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.words import format_count
 from minikafka.harness.input_sources import InputSource
@@ -71,7 +72,7 @@ class ProgramCheck:
         self._topics: list[str] = []
         self._jobs = 1
         self._is_single = False
-        self._remarks: list[str] = []
+        self._remarks: list[Remark] = []
         self._capacity = 1
         self._missed: dict[str, str] = {}
         self._default_faults: list[str] = []
@@ -104,7 +105,7 @@ class ProgramCheck:
             reasons = dict.fromkeys(outcome.report.not_covered for outcome in outcomes)
             more = "raise --runs, or " if self._options.runs else ""
             why = "; ".join(filter(None, reasons)) or f"{more}choose other faults"
-            remarks = verdict.remarks if verdict else self._baseline.remarks
+            remarks = verdict.notes if verdict else self._baseline.remarks
             raise CheckImpossible(f"no fault took place: {why}", [f"Remark: {remark}" for remark in remarks])
         self._raise_if_losses_are_unverifiable(verdict)
         return verdict
@@ -352,10 +353,8 @@ class ProgramCheck:
         if alone and self._jobs > 1:
             self._jobs = 1
             self._is_single = True
-            self._remarks.append(
-                "two runs disturb each other, so one run took place at a time; for more speed, "
-                f"give the program {{free_port}}, and {SHARED_STATE}"
-            )
+            cure = f"for more speed, give the program {{free_port}}, and {SHARED_STATE}"
+            self._remarks.append(Remark("two runs disturb each other, so one run took place at a time", cure))
         return outcome
 
     def _parallel_jobs_for_cpu_load(self, load: float) -> int:
@@ -419,7 +418,7 @@ class ProgramCheck:
             run, baseline = common
         return run, compare_run_with_baseline(run, baseline, self._name, episodes[0].seed)
 
-    def _suggest_waiting_for_late_results(self, findings: Iterable[Finding]) -> list[str]:
+    def _suggest_waiting_for_late_results(self, findings: Iterable[Finding]) -> list[Remark]:
         """Name `--late` if a finding rests on how long the check has waited."""
         usage = self._baseline.usage
         late = self._options.late
@@ -431,11 +430,11 @@ class ProgramCheck:
             if finding.is_accepted(self._options.duplicate_tolerance):
                 continue
             if finding.kind == "stuck" and finding.cause not in LOOPS.values():
-                remarks.append(f"the check stopped waiting; if the program retries later, {fix}")
+                remarks.append(Remark("the check stopped waiting", f"if the program retries later, {fix}"))
             elif finding.kind == "lost" and has_store:
-                remarks.append(f"if the program takes up unfinished records after some time, {fix}")
+                remarks.append(Remark(f"if the program takes up unfinished records after some time, {fix}"))
             elif finding.cause is AnomalyCause.FROM_BEGINNING and usage.groups and not usage.commits:
-                remarks.append(f"the check saw no commit; if the program commits rarely, {fix}")
+                remarks.append(Remark("the check saw no commit", f"if the program commits rarely, {fix}"))
         return list(dict.fromkeys(remarks))
 
     def _raise_if_losses_are_unverifiable(self, verdict: Verdict) -> None:

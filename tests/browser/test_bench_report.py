@@ -10,9 +10,9 @@ import pytest
 from minikafka.bench.report.page import render_results_page
 from minikafka.bench.results import ExperimentResults, FaultSpan, Stall
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.verdict import JudgedRun, build_verdict
 from minikafka.check.judging.verdict_files import write_junit_and_html_reports
+from tests.support.check_findings import make_finding
 from tests.support.experiment_results import paused_row, results_of
 
 pytestmark = pytest.mark.browser
@@ -144,7 +144,9 @@ def test_check_report_highlights_the_event_that_caused_the_bug_and_lists_its_run
     marks += [(3.0, "killed", False), (4.2, "started", False), (5.5, "committed", False)]
     story = ["  2.900 s  shop committed offset 8, " + "which is past the record " * 4]
     cause, cure = "the offset was committed before a result was written.", "commit later"
-    finding = Finding("lost", "order-8", 1, story, cause, [cure], marks=marks, fatal_s=2.9, output=["no space left"])
+    finding = make_finding(
+        "lost", "order-8", 1, story, cause, [cure], marks=marks, fatal_s=2.9, output=["no space left"]
+    )
     runs = [JudgedRun(0, ["SIGTERM"], []), JudgedRun(1, ["a kill after a commit"], [finding])]
     write_junit_and_html_reports(options, build_verdict(options, "50 of 50 records have a result", runs, [], {}))
     page.set_viewport_size({"width": width, "height": 900})

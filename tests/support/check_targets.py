@@ -6,11 +6,12 @@ from typing import Any
 import msgspec
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.judging.findings import Finding, RunOutcome
+from minikafka.check.judging.findings import RunOutcome
 from minikafka.check.observation.application_run import Position, RunStep
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.observation.results import AppResult
 from minikafka.sim.runner.job import Report
+from tests.support.check_findings import make_finding
 
 __all__ = ["check_importable", "report_input_topics", "run_application"]
 
@@ -50,9 +51,9 @@ def run_application(seed: int, trace_file: str | None = None, *, setup: Mapping[
         "repeater": ("repeated", AnomalyCause.COMMIT_LATE, 1),
     }.get(name, ("lost", AnomalyCause.COMMITTED_EARLY, 2))
     if name == "skipper" and "settings" in setup:  # it has no group
-        repeat = Finding("repeated", "order-1", seed, [], AnomalyCause.FROM_BEGINNING, [])
+        repeat = make_finding("repeated", "order-1", seed, [], AnomalyCause.FROM_BEGINNING, [])
         return _report(seed, RunOutcome(["a kill"], [repeat]))
     story = ["it was", "and is not"][: 3 - seed // 2]
-    finding = Finding(anomaly, f"order-{seed}", seed, story, cause, ["one", "another"], records)
+    finding = make_finding(anomaly, f"order-{seed}", seed, story, cause, ["one", "another"], records)
     is_found = seed % 2 and name != "clean" and "settings" not in setup
     return _report(seed, RunOutcome(["a kill"], [finding] if is_found else []))

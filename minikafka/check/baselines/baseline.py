@@ -17,6 +17,7 @@ from minikafka.check.observation.result_fields import (
     last_result_per_key,
 )
 from minikafka.check.observation.results import COMMAND, LOGS, AppResult, is_internal_topic
+from minikafka.check.remarks import Remark
 
 SOME_RESULT = "*"
 """Stands for the record of a missing result that has no id."""
@@ -73,7 +74,7 @@ class Baseline(Struct, frozen=True):
     detours: set[str] = set()
     keeps_order: bool = True
     basis: str = ""
-    remarks: list[str] = []
+    remarks: list[Remark] = []
 
     @property
     def output_topics(self) -> list[str]:

@@ -35,6 +35,7 @@ from minikafka.check.observation.result_fields import (
     looks_like_aggregate,
 )
 from minikafka.check.observation.results import COMMAND, LOGS, NO_SCHEMA, RECEIVER, AppResult, is_internal_topic
+from minikafka.check.remarks import Remark
 from minikafka.core.base.words import format_count, format_list
 
 AGREEMENT = 0.8
@@ -230,7 +231,7 @@ def _check_application_accepted_input(options: CheckOptions, baseline: Baseline,
         )
 
 
-def _describe_undecoded_values(baseline: Baseline, *, has_ignored: bool) -> list[str]:
+def _describe_undecoded_values(baseline: Baseline, *, has_ignored: bool) -> list[Remark]:
     """Return the remark about values that are compared byte for byte, and refuse those for which that fails too."""
     raw = [result for result in baseline.results if result.undecoded]
     if not raw or has_ignored:
@@ -241,7 +242,7 @@ def _describe_undecoded_values(baseline: Baseline, *, has_ignored: bool) -> list
             f"the values in {raw[0].sink} cannot be decoded ({raw[0].undecoded}): let the program "
             f"register their schema at {{registry}}, or leave the values out with --ignore {BYTES}"
         )
-    return [f"the values in {raw[0].sink} cannot be decoded, so they are compared byte for byte"]
+    return [Remark(f"the values in {raw[0].sink} cannot be decoded, so they are compared byte for byte", level="fact")]
 
 
 def _may_stdout_hold_logs_instead_of_results(options: CheckOptions, baseline: Baseline, run: ObservedRun) -> bool:
@@ -559,10 +560,8 @@ def _with_common_log_lines(
             common[mark] -= 1
             results.append(line)
     if varying := len(lines[0]) - len(results):
-        remarks.append(
-            f"the check ignores {format_count(varying, 'line')} that not all runs without faults printed; if such "
-            "lines are results, the application loses them [no-result]"
-        )
+        observation = f"the check ignores {format_count(varying, 'line')} that not all runs without faults printed"
+        remarks.append(Remark(observation, "if such lines are results, the application loses them", rule="no-result"))
     # Many lines of a log are not results, so a small common part is enough.
     if len(results) < (1 - AGREEMENT) * len(lines[0]) or not results:
         raise _build_runs_differ_error(baseline, runs)
@@ -659,53 +658,55 @@ def _describe_baseline(baseline: Baseline, runs: Sequence[ObservedRun]) -> str:
 
 def _describe_baseline_caveats(
     options: CheckOptions, baseline: Baseline, run: ObservedRun, candidates: Sequence[str]
-) -> Iterator[str]:
+) -> Iterator[Remark]:
     summed = {(total.sink, total.key) for total in baseline.sums if total.sink != COMMAND}
     compared = {*baseline.sinks, *(total.sink for total in baseline.sums)}
     for sink in (sink for sink in candidates if sink not in compared):
-        how = (
-            "only counted; to compare their values"
-            if sink in baseline.counted_topics
-            else "not compared; to check them"
-        )
-        yield f"the results in {sink} have no ids and are {how}, name only that topic with --output [no-id]"
+        is_counted = sink in baseline.counted_topics
+        how, aim = ("only counted", "compare their values") if is_counted else ("not compared", "check them")
+        cure = f"to {aim}, name only that topic with --output"
+        yield Remark(f"the results in {sink} have no ids and are {how}", cure, rule="no-id", level="scope")
     dead = baseline.dead_letters(run.results)
     if dead:
         topics = format_list(dict.fromkeys(result.sink for result in dead))
-        yield f"without faults, the application wrote {format_count(len(dead), 'dead letter')} to {topics}"
+        letters = format_count(len(dead), "dead letter")
+        yield Remark(f"without faults, the application wrote {letters} to {topics}", level="fact")
     known = (*candidates, *options.dead_letters, *run.usage.fetched)
     if others := [result.sink for result in _results_in_user_topics(run) if result.sink not in known]:
-        yield (
-            f"the application also wrote to {format_list(dict.fromkeys(others))}, which is not judged; "
-            "to judge it, add --output [other-topic]"
-        )
+        observation = f"the application also wrote to {format_list(dict.fromkeys(others))}, which is not judged"
+        yield Remark(observation, "to judge it, add --output", rule="other-topic", level="scope")
     old = {result.value for result in (*run.before, *baseline.sums)}
     judged = (result for result in run.results if result.sink in baseline.sinks and result.value not in old)
     nameless = sum(not baseline.record_ids_of(result) and (result.sink, result.key) not in summed for result in judged)
     if nameless and baseline.compare == "ids" and not baseline.has_only_log_sinks:
-        yield f"the check ignores {format_count(nameless, 'result')} without an id; add --compare all [no-id]"
-    # The check goes on only if `StallProbe` explains them.
-    stalled = find_stalled_records(baseline, run) if baseline.compare == "ids" else []
-    if stalled:
-        yield (
-            f"{len(stalled)} of {format_count(len(run.inputs), 'record')} stalled until further input arrived, and are "
-            f"not judged: {stalled[0]} had neither a result nor a commit. If the application waits for a full batch, "
-            "let it write the batch after some time; if it skips such records, let it commit them [stalled]"
-        )
-    without = sum(not _expects_result_in_any_sink(counts) for counts in baseline.counts.values())
-    without -= len(dead) + len(stalled)
-    if without > 0:
-        yield (
-            f"{without} of {format_count(len(run.inputs), 'record')} had no result even without faults, "
-            "and are not judged; if that is no filter, the application loses them [no-result]"
-        )
+        observation = f"the check ignores {format_count(nameless, 'result')} without an id"
+        yield Remark(observation, "add --compare all", rule="no-id", level="scope")
+    yield from _describe_unjudged_records(baseline, run, len(dead))
     if baseline.has_only_log_sinks and options.results is None:
-        yield (
-            "the results are lines that the application prints; if they are only a log, "
-            "name the real results with --results"
-        )
+        cure = "if they are only a log, name the real results with --results"
+        yield Remark("the results are lines that the application prints", cure)
     printed_before = {result.value for result in run.before}
     results = [r for r in run.results if r.sink in compared and r.value not in printed_before]
     yield from describe_ignored_fields(baseline, baseline.results if baseline.has_only_log_sinks else results)
     if not baseline.keeps_order:
-        yield "the order of the results varies even without faults, and is not judged [varying-order]"
+        observation = "the order of the results varies even without faults, and is not judged"
+        yield Remark(observation, rule="varying-order", level="fact")
+
+
+def _describe_unjudged_records(baseline: Baseline, run: ObservedRun, dead_letters: int) -> Iterator[Remark]:
+    # The check goes on only if `StallProbe` explains them.
+    stalled = find_stalled_records(baseline, run) if baseline.compare == "ids" else []
+    if stalled:
+        yield Remark(
+            f"{len(stalled)} of {format_count(len(run.inputs), 'record')} stalled until further input arrived, and are "
+            f"not judged: {stalled[0]} had neither a result nor a commit",
+            sequel="If the application waits for a full batch, let it write the batch after some time; "
+            "if it skips such records, let it commit them",
+            rule="stalled",
+        )
+    without = sum(not _expects_result_in_any_sink(counts) for counts in baseline.counts.values())
+    without -= dead_letters + len(stalled)
+    if without > 0:
+        records = format_count(len(run.inputs), "record")
+        observation = f"{without} of {records} had no result even without faults, and are not judged"
+        yield Remark(observation, "if that is no filter, the application loses them", rule="no-result")

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.observation.result_fields import fields_containing_timestamps, fields_of
 from minikafka.check.observation.results import AppResult
+from minikafka.check.remarks import Remark
 from minikafka.core.base.words import format_list
 
 FIELDS_MAX = 40
@@ -21,14 +22,15 @@ REASONS: Mapping[str, str] = {
     "log": "printed lines are only counted",
     "batch": "in some results they belong to several records, which depends on the batches",
     "varying-count": "for some records, the number of results differs without faults",
-    "no-id": "in some results they belong to no record and are not a total; add --compare all",
+    "no-id": "in some results they belong to no record and are not a total",
     "last-only": "only the last result of each key counts",
     "dead-letter": "a dead letter can change them",
 }
 """Why the values of some fields are not compared, by the name of the rule."""
+_CURES = frozendict({"no-id": "add --compare all"})
 
 
-def describe_ignored_fields(baseline: Baseline, results: Iterable[AppResult]) -> Iterator[str]:
+def describe_ignored_fields(baseline: Baseline, results: Iterable[AppResult]) -> Iterator[Remark]:
     """Yield a remark for each rule that leaves out fields of the results of a run without faults."""
     fields: dict[str, set[str]] = {rule: set() for rule in REASONS}
     for name, rule in [*baseline.ignored.items(), *baseline.sums_ignored.items()]:
@@ -42,7 +44,9 @@ def describe_ignored_fields(baseline: Baseline, results: Iterable[AppResult]) ->
     for rule, names in fields.items():
         if names:
             when = "in a run with more dead letters than without faults, " * (rule == "dead-letter")
-            yield f"{when}the values of {format_field_names(names)} are not compared: {REASONS[rule]} [{rule}]"
+            observation = f"{when}the values of {format_field_names(names)} are not compared: {REASONS[rule]}"
+            cure = _CURES.get(rule, "")
+            yield Remark(observation, cure, rule=rule, level="scope" if cure else "fact")
 
 
 def _rule_excluding_result_from_comparison(baseline: Baseline, result: AppResult) -> str:

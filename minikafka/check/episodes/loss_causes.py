@@ -53,7 +53,7 @@ class LossCauses:
         cause = self._best_cause(finding)
         if cause is finding.cause or cause not in self.remaining:
             return finding
-        return replace(finding, cause=cause, story=[])
+        return replace(finding, cause=cause, steps=[])
 
     def is_guess(self, finding: Finding, episode: PlayedEpisode) -> bool:
         """Return True if a kill has hidden the cause of a loss, and no early commit is known that explains it."""

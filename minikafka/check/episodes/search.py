@@ -7,10 +7,12 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from minikafka.advice import cures
 from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
+from minikafka.check.cures import write_fixes
 from minikafka.check.episode import LARGE_BACKLOG, Episode
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.loss_causes import LossCauses
@@ -20,13 +22,13 @@ from minikafka.check.judging.verdict import JudgedRun, Progress
 from minikafka.check.observation.application_run import CONFIRMING_KILL, PlayedEpisode
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.process.program_engines import gather_or_cancel_on_error
+from minikafka.check.remarks import Remark
 
 TIMEOUT_FACTOR = 1.5
 """The factor for the waits of a run that is repeated because the program may have been slow."""
 RERUNS_WITHOUT_KILL_MAX = 2
 """A run without the kill can miss the moment at which the first run lost its record."""
 _LEFT_OUT = "a simpler episode has failed; check again when that is fixed"
-_CATCH_BAD_RECORD = "catch the error for each record, and write only that record to a topic for dead letters"
 
 type Play = Callable[[Sequence[Episode], float], Awaitable[tuple[ObservedRun, list[Finding]]]]
 """Runs the program with some episodes and a factor for its waits, and judges the run."""
@@ -55,8 +57,8 @@ class EpisodeSearch:
         self._choice = choice
         self._play = play
         self._progress = progress
-        self._remarks: list[str] = []
-        self._announced: set[tuple[str, str]] = set()
+        self._remarks: list[Remark] = []
+        self._announced: set[tuple[str, AnomalyCause]] = set()
         self._postponed: list[Episode] = []
         self._unjudged: list[CheckImpossible] = []
         self.runs = 0
@@ -216,7 +218,7 @@ class EpisodeSearch:
         why = f"the run with {episode.description} (episode {episode.name}) has no verdict: {error}"
         if must_survive:
             self._unjudged.append(CheckImpossible(why, error.output))
-        self._remarks.append(why)
+        self._remarks.append(Remark(why))
         self.not_covered[f"the episode {episode.name}"] = "its run has no verdict"
         # After a generated episode, the simpler ones may yet show a finding, which says more than no verdict.
         return episode.is_generated or not must_survive
@@ -235,11 +237,12 @@ class EpisodeSearch:
             await self._run_episodes([episode], TIMEOUT_FACTOR)
             confirmed |= {finding.cause for finding in self.outcomes[episode].findings}
             if causes - confirmed:
-                self._remarks.append(
+                observation = (
                     f"after {episode.description} (episode {episode.name}), the program fell silent once "
-                    "with results missing; it did not when the episode was repeated alone. "
-                    f"To look for a rare hang, check again with --episode {episode.name}"
+                    "with results missing; it did not when the episode was repeated alone"
                 )
+                sequel = f"To look for a rare hang, check again with --episode {episode.name}"
+                self._remarks.append(Remark(observation, sequel=sequel))
         for episode, outcome in self.outcomes.items():
             self.outcomes[episode] = outcome._replace(is_unsure=False)
 
@@ -353,7 +356,7 @@ class EpisodeSearch:
         def settle(finding: Finding) -> Finding:
             # A program that goes on after a timeout also goes on after an error.
             is_right = shown is AnomalyCause.DROPPED and finding.cause is AnomalyCause.ERROR_SWALLOWED
-            return finding if is_right else replace(finding, cause=shown, story=[])
+            return finding if is_right else replace(finding, cause=shown, steps=[])
 
         for report, findings, _ in self.outcomes.values():
             findings[:] = [settle(f) if causes.is_guess(f, report) else f for f in findings]
@@ -368,7 +371,7 @@ class EpisodeSearch:
 
     def _with_cause(self, finding: Finding, cause: AnomalyCause) -> Finding:
         finding = replace(finding, cause=cause.if_shown_by(set(finding.facts)))
-        return replace(finding, cures=suggest_fixes(finding, self._baseline))
+        return replace(finding, fixes=suggest_fixes(finding, self._baseline))
 
     # --- for the verdict -------------------------------------------------------------------------
 
@@ -396,12 +399,11 @@ class EpisodeSearch:
                 for finding in map(causes.attribute, self._counted_findings(episode))
             ]
             if episode.first_fault_name == "bad-record":
-                findings = [
-                    replace(f, cures=[_CATCH_BAD_RECORD]) if f.cause is AnomalyCause.DROPPED else f for f in findings
-                ]
+                fixes = write_fixes([cures.CATCH_BAD_RECORD])
+                findings = [replace(f, fixes=fixes) if f.cause is AnomalyCause.DROPPED else f for f in findings]
             yield JudgedRun(seed, outcome.report.faults, findings, episode.name)
 
-    def remarks_for_verdict(self) -> Iterator[str]:
+    def remarks_for_verdict(self) -> Iterator[Remark]:
         """Yield what a reader should know about the episodes, besides their findings."""
         yield from self._remarks
         outages: dict[str, tuple[float, bool]] = {}
@@ -413,15 +415,17 @@ class EpisodeSearch:
             if harms := merge_findings(
                 harm for harm in all_harms if harm.cause not in explained and harm not in counted
             ):
-                cures = [_CATCH_BAD_RECORD] if episode.first_fault_name == "bad-record" else harms[0].cures[:1]
-                yield (
-                    f"with {episode.description}: {'; '.join([summarize_findings(harms, unit=None), *cures])}. "
-                    f"To make this a finding, add --fault {episode.first_fault_name}"
+                is_bad_record = episode.first_fault_name == "bad-record"
+                fixes = write_fixes([cures.CATCH_BAD_RECORD]) if is_bad_record else harms[0].fixes
+                yield Remark(
+                    f"with {episode.description}: {summarize_findings(harms, unit=None)}",
+                    fixes[0].text if fixes else "",
+                    f"To make this a finding, add --fault {episode.first_fault_name}",
                 )
             if report.has_suspicion and not all_harms:
-                yield (
-                    f"with {episode.description}, the program committed a record before it had a result; "
-                    "to see whether a kill then loses the record, allow the fault kill"
+                yield Remark(
+                    f"with {episode.description}, the program committed a record before it had a result",
+                    "to see whether a kill then loses the record, allow the fault kill",
                 )
             if report.outage is not None and report.faults:
                 sink, seconds, has_given_up = report.outage
@@ -432,4 +436,4 @@ class EpisodeSearch:
                 if has_given_up
                 else "; the program may lose records in a longer outage"
             )
-            yield f"{sink} was down for {seconds:.1f} s{ending}"
+            yield Remark(f"{sink} was down for {seconds:.1f} s{ending}", level="fact")

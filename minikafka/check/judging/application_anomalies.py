@@ -9,12 +9,12 @@ from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
+from minikafka.advice.cure import Setting
 from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause
-from minikafka.check.cures import Setting
 from minikafka.check.evidence import Fact
 from minikafka.check.judging.record_facts import find_facts
 from minikafka.check.judging.step_index import StepIndex, has_step_beyond, offset_of, steps_between
-from minikafka.check.observation.application_run import ONE_INSTANCE_ENDED, ApplicationRun, Position, RunStep
+from minikafka.check.observation.application_run import ApplicationRun, Position, RunStep
 
 CLOSE_S = 2.0
 """A process that commits while it closes its consumer exits within this time."""
@@ -82,7 +82,7 @@ class _AnomalyCauseFinder:
         self._index = index
         self._exits_of_any_instance = [
             *index.exits,
-            *(step for step in index.by_kind["event"] if step.text.startswith(ONE_INSTANCE_ENDED)),
+            *(step for step in index.by_kind["event"] if step.ends_instance),
         ]
         self._answers = {step.number: step for step in run.steps if step.kind in _ANSWERS}
 

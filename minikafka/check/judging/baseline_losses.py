@@ -6,12 +6,14 @@ from typing import Literal
 
 from msgspec.structs import replace
 
+from minikafka.advice import cures
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import Gap, RunGaps
 from minikafka.check.baselines.baseline_reading import SHARED_STATE
 from minikafka.check.check_impossible import CheckImpossible, ResultsVary
 from minikafka.check.check_options import CheckOptions
+from minikafka.check.cures import write_fixes
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
 from minikafka.check.judging.verdict import WITHOUT_FAULTS, JudgedRun, Verdict, build_verdict
@@ -23,11 +25,7 @@ from minikafka.harness.record_reader import InputRecord
 type Repeat = Callable[[Literal["paced", "burst"], Baseline], Awaitable[ObservedRun]]
 """Runs the program alone and without faults. The run waits for the results that the baseline expects."""
 
-_CURES = (
-    "write the result of every fetched record before you commit, whatever the size of the batch",
-    "if the program drops records on purpose, make it choose them by their content, or keep them all for the check",
-    "if the result only takes longer, add --late SECONDS",
-)
+_CURES = (cures.WRITE_WHOLE_BATCH, cures.CHOOSE_BY_CONTENT, cures.LATE_RESULT)
 _NOT_REPEATED = (
     "This did not happen again when the program ran alone. If results can arrive long after their commit, add "
     f"--late SECONDS. If parallel runs share state, add --jobs 1, or {SHARED_STATE}. If the program samples at random, "
@@ -142,7 +140,7 @@ def _findings_for_gaps(run: ObservedRun, gaps: Sequence[Gap], baseline: Baseline
     # The usual cures of these causes presume a fault.
     unspecific = (AnomalyCause.DROPPED, AnomalyCause.NOT_SENT_AGAIN)
     return [
-        replace(finding, cures=_CURES) if finding.cause in unspecific else finding
+        replace(finding, fixes=write_fixes(_CURES)) if finding.cause in unspecific else finding
         for finding in compare_run_with_baseline(run, expected, name, 0)
         if finding.kind == "lost"
     ]

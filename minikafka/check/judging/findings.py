@@ -6,10 +6,12 @@ from typing import Any
 from msgspec import Struct, to_builtins
 from msgspec.structs import replace
 
+from minikafka.advice.cure import Setting
 from minikafka.check.anomaly_cause import LOOPS, AnomalyCause
-from minikafka.check.cures import Setting
+from minikafka.check.cures import Fix
 from minikafka.check.evidence import Fact
 from minikafka.check.observation.application_run import CONFIRMING_KILL
+from minikafka.core.base.story import Story, format_timestamped_lines
 from minikafka.core.base.words import format_count, format_list
 
 _WORDS = {
@@ -48,13 +50,15 @@ class TriedCure(Struct, frozen=True):
 class Finding(Struct, frozen=True):
     """All anomalies of the same kind and cause, and the history of one affected record.
 
-    Args:
+    Attributes:
         kind: `lost`, `different`, `repeated`, `aborted-read`, `reordered` or `stuck`.
         record: the record that the story is about, or a result that no record explains.
         seed: the seed of the run that the story comes from.
         story: the record's history as lines of text, oldest event first.
-        cause: the cause of the anomaly. Its string value is a sentence.
+        steps: the times and the sentences of that story.
+        cause: the cause of the anomaly. `str(cause)` is a sentence.
         cures: the suggested fixes; none if the cause is unknown.
+        fixes: the same as values.
         records: number of records with the anomaly, in all runs.
         seeds: the seeds of the runs with the anomaly, in order.
         tried: the client settings with which the anomaly did not recur; None if the check has found none.
@@ -75,9 +79,9 @@ class Finding(Struct, frozen=True):
     kind: str
     record: str
     seed: int
-    story: Sequence[str]
+    steps: Story
     cause: AnomalyCause
-    cures: Sequence[str]
+    fixes: Sequence[Fix]
     records: int = 1
     seeds: Sequence[int] = ()
     tried: TriedCure | None = None
@@ -94,7 +98,17 @@ class Finding(Struct, frozen=True):
     settings: Sequence[Setting] = ()
 
     @property
-    def merge_key(self) -> tuple[str, str, bool]:
+    def story(self) -> list[str]:
+        """The record's history as lines of text."""
+        return format_timestamped_lines(self.steps)
+
+    @property
+    def cures(self) -> list[str]:
+        """The suggested fixes as text."""
+        return [fix.text for fix in self.fixes]
+
+    @property
+    def merge_key(self) -> tuple[str, AnomalyCause, bool]:
         """The key by which findings are merged in a verdict."""
         return self.kind, self.cause, self.is_avoidable
 
@@ -131,7 +145,8 @@ class Finding(Struct, frozen=True):
 
     def as_dict(self) -> dict[str, Any]:
         """Return the finding as it is printed with --json."""
-        fields: dict[str, Any] = to_builtins(self)
+        texts = {"steps": {"story": self.story}, "fixes": {"cures": self.cures}}
+        fields = {**texts.get(name, {name: value}) for name, value in to_builtins(self).items()}
         fields["rule"] = self.violated_rule
         hidden = ["marks", "fatal_s", "output", "alternative_causes", "has_kept_running", "facts", "settings"]
         if not self.episode:
@@ -160,7 +175,7 @@ def merge_findings(findings: Iterable[Finding]) -> list[Finding]:
         by_identity.setdefault(finding.merge_key, []).append(finding)
     merged = [
         replace(
-            min(same, key=lambda finding: (not finding.story, len(finding.faults), len(finding.story), finding.seed)),
+            min(same, key=lambda finding: (not finding.steps, len(finding.faults), len(finding.steps), finding.seed)),
             records=sum(finding.records for finding in same),
             seeds=sorted({finding.seed for finding in same}),
             episodes=sorted({finding.episode for finding in same} - {""}),
@@ -185,15 +200,19 @@ def summarize_findings(findings: Sequence[Finding], *, unit: str | None = "run")
 
 
 def format_finding(finding: Finding, replay_command: str) -> str:
-    """Return the title and the story of a finding, followed by its `labelled_cause_and_fixes`."""
-    advice = (f"{label}: {text}" for label, text in labelled_cause_and_fixes(finding, replay_command))
-    return "\n".join([finding.title, *finding.story, *advice])
+    """Return the title of a finding, followed by the lines of `tell_finding`."""
+    return "\n".join([finding.title, *tell_finding(finding, replay_command)])
+
+
+def tell_finding(finding: Finding, replay_command: str) -> list[str]:
+    """Return the story of a finding, followed by its `labelled_cause_and_fixes`."""
+    return [*finding.story, *(f"{label}: {text}" for label, text in labelled_cause_and_fixes(finding, replay_command))]
 
 
 def labelled_cause_and_fixes(finding: Finding, replay_command: str) -> Iterator[tuple[str, str]]:
     """Yield the cause, the cures and the command that repeats the run, each with its label."""
-    yield "Why", finding.cause
-    seen = [fact for fact in finding.facts if fact not in _IN_MOST_RUNS]
+    yield "Why", str(finding.cause)
+    seen = [fact.value for fact in finding.facts if fact not in _IN_MOST_RUNS]
     if finding.cause is AnomalyCause.UNKNOWN and seen:
         yield "Seen", "; ".join(seen)
     for number, cure in enumerate(finding.cures):

@@ -6,7 +6,7 @@ from dataclasses import replace
 from minikafka.check.anomaly_cause import LOOPS, AnomalyCause
 from minikafka.check.judging.application_anomalies import ApplicationAnomaly
 from minikafka.check.observation.application_run import ApplicationRun, RunStep
-from minikafka.core.base.story import STORY_LINES_MAX, Story, format_timestamped_lines
+from minikafka.core.base.story import STORY_LINES_MAX, Story
 
 _SENTENCES = {
     "stored": "{text} stored {record} as {position}",
@@ -16,8 +16,8 @@ _SENTENCES = {
     "received": "{name} received {record} from {position}",
     "received from broker": "{text} sent {record} from {position} to {name}",
     "sent": "{name} sent a result to {text}",
-    "acknowledged": "{text} acknowledged the result as {position}",
-    "refused": "{name} got {text} for the result",
+    "acknowledged": "{text} acknowledged {result} as {position}",
+    "refused": "{name} got {text} for {result}",
     "unconfirmed": "{name} waits for no response, because of acks=0",
     "forwarded": "{name} passed {record} on to {position}",
     "committed": "{name} committed offset {offset}",
@@ -53,7 +53,7 @@ _FAULTS = ("killed", "signalled", "rebalanced", "fault", "failed", "event", "dis
 _ANSWERS = ("acknowledged", "refused", "committed")
 
 
-def format_record_history(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) -> list[str]:
+def tell_record_history(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) -> Story:
     """Return the story of the anomaly's record, oldest line first.
 
     Args:
@@ -75,7 +75,7 @@ def format_record_history(run: ApplicationRun, anomaly: ApplicationAnomaly, name
     last_line = ending.format(
         record=record, name=name, count=len(results), positions=positions, sink=run.sinks.get(record)
     )
-    return _format_steps_as_timeline(steps, [last_line], anomaly, name)
+    return _tell_steps(steps, [last_line], anomaly, name)
 
 
 def _choose_ending(run: ApplicationRun, anomaly: ApplicationAnomaly) -> str:
@@ -103,7 +103,7 @@ def _add_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]
     return sorted([*steps, *missing], key=lambda step: (step.at_s, order.get(step, -1)))
 
 
-def format_run_history(steps: Sequence[RunStep], ending: Sequence[str], name: str) -> list[str]:
+def tell_run_history(steps: Sequence[RunStep], ending: Sequence[str], name: str) -> Story:
     """Return the story of a run in which no single record explains the results.
 
     Args:
@@ -111,12 +111,12 @@ def format_run_history(steps: Sequence[RunStep], ending: Sequence[str], name: st
     """
     refusal = next((step for step in steps if step.kind == "refused"), None)
     chosen = [step for step in steps if step.kind in _OF_RUN or step is refusal]
-    return _format_steps_as_timeline(chosen, ending, None, name)
+    return _tell_steps(chosen, ending, None, name)
 
 
-def _format_steps_as_timeline(
+def _tell_steps(
     steps: Sequence[RunStep], ending: Sequence[str], anomaly: ApplicationAnomaly | None, name: str
-) -> list[str]:
+) -> Story:
     lines: Story = [(step.at_s, _describe_step(step, anomaly, name)) for step in steps]
     room = STORY_LINES_MAX - len(ending)
     if len(lines) > room:
@@ -127,7 +127,7 @@ def _format_steps_as_timeline(
         if fault is not None and fault in cut:
             lines[half - 1] = lines[fault]  # in place of the line before the cut
         lines[half : half + left_out] = [(None, f"({left_out} more events)")]
-    return format_timestamped_lines(lines, ending)
+    return [*lines, *((None, text) for text in ending)]
 
 
 def _describe_step(step: RunStep, anomaly: ApplicationAnomaly | None, name: str) -> str:
@@ -146,13 +146,12 @@ def _describe_step(step: RunStep, anomaly: ApplicationAnomaly | None, name: str)
     elif kind == "resumed" and offset < 0:
         kind = "resumed without offset"
     record = "" if anomaly is None else anomaly.record
-    text = _SENTENCES[kind]
+    result = "the result"
     if step.records and record not in step.records:
         record = step.records[0]
-        text = text.replace("the result", "the result of {record}")
-    return text.format(
-        name=name, record=record, text=step.text, position=position, offset=offset, partition=partition
-    ).rstrip()
+        result = f"the result of {record}"
+    fields = {"name": name, "record": record, "result": result, "text": step.text}
+    return _SENTENCES[kind].format(**fields, position=position, offset=offset, partition=partition).rstrip()
 
 
 class _RecordStepSelector:

@@ -8,14 +8,17 @@ from itertools import starmap
 
 from msgspec.structs import replace
 
+from minikafka.advice.cure import Setting
+from minikafka.advice.profiles import recognize_client
+from minikafka.advice.wording import Program
 from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE, LOOPS, AnomalyCause
 from minikafka.check.baselines.baseline import Baseline, subtract_results
-from minikafka.check.cures import Setting, fit_cures
+from minikafka.check.cures import Fix, choose_cures, write_fixes
 from minikafka.check.evidence import Fact
 from minikafka.check.input.input_records import find_record_ids
 from minikafka.check.judging.application_anomalies import ApplicationAnomaly, find_anomalies
 from minikafka.check.judging.findings import Finding
-from minikafka.check.judging.record_story import format_record_history, format_run_history
+from minikafka.check.judging.record_story import tell_record_history, tell_run_history
 from minikafka.check.judging.step_index import OF_RESULT
 from minikafka.check.observation.application_run import ApplicationRun, KafkaUsage, Position, RunStep
 from minikafka.check.observation.observed_run import EndlessLoop, ObservedRun
@@ -28,6 +31,7 @@ from minikafka.check.observation.result_fields import (
     last_result_per_key,
 )
 from minikafka.check.observation.results import AppResult, is_internal_topic
+from minikafka.core.base.story import Story
 from minikafka.core.base.words import format_count
 
 EXAMPLES = 2
@@ -128,18 +132,22 @@ def _usage_including(run: ObservedRun, baseline: Baseline) -> KafkaUsage:
     return usage
 
 
-def suggest_fixes(finding: Finding, baseline: Baseline) -> list[str]:
+def suggest_fixes(finding: Finding, baseline: Baseline) -> list[Fix]:
     """Return the cures of a finding's cause that fit the application."""
     counts = baseline.counts.get(finding.record, {})
-    return fit_cures(
-        finding.cause.cures,
-        baseline.usage.client,
+    usage = baseline.usage
+    program = Program(
+        recognize_client(usage.client),
+        frozenset(finding.settings),
+        has_new_protocol=usage.has_consumer_protocol,
         has_topics=bool(baseline.output_topics),
-        in_use=finding.settings,
         has_several_results=sum(least for least, _ in counts.values()) > 1 and not baseline.has_only_log_sinks,
-        is_avoidable=finding.is_avoidable,
-        commits_by_timer=baseline.usage.commit_s is not None,
     )
+    commits_by_timer = usage.commit_s is not None
+    chosen = choose_cures(
+        finding.cause.cures, program, is_avoidable=finding.is_avoidable, commits_by_timer=commits_by_timer
+    )
+    return write_fixes(chosen, program)
 
 
 def _is_intermediate_or_fallback_topic(topic: str, baseline: Baseline) -> bool:
@@ -305,7 +313,7 @@ class _BaselineComparer:
     def _finding_for_shortfall(self, topic: str, count: int) -> Finding:
         """Return the finding for a topic without ids. Nothing ties its results to a record, so no cause is known."""
         ending = f"{topic} lacks {format_count(count, 'result')}; without faults, it gets one for each record"
-        story = format_run_history(self._last_episode_steps(), [ending], self._name)
+        story = tell_run_history(self._last_episode_steps(), [ending], self._name)
         facts = _true_facts({Fact.WORK_INTERRUPTED: self._was_work_interrupted()})
         return self._build_finding("lost", f"a result in {topic}", AnomalyCause.UNKNOWN, facts, story, count)
 
@@ -365,9 +373,9 @@ class _BaselineComparer:
         if (finding.episode, finding.merge_key) in self._with_story:
             return finding
         self._with_story.add((finding.episode, finding.merge_key))
-        story = format_record_history(self._assigned, anomaly, self._name)
+        story = tell_record_history(self._assigned, anomaly, self._name)
         marks = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, anomaly.facts, story, 1).marks
-        return replace(finding, story=story, marks=marks, fatal_s=self._anomaly_time_s(anomaly))
+        return replace(finding, steps=story, marks=marks, fatal_s=self._anomaly_time_s(anomaly))
 
     def _anomaly_time_s(self, anomaly: ApplicationAnomaly) -> float | None:
         """Return the time of the commit or response that gave up a record, or of its last copy."""
@@ -400,7 +408,7 @@ class _BaselineComparer:
         ending += [f"in this run:    {format_result(result)}" for result in instead[:EXAMPLES]]
         if not extra:
             ending.append("in this run:    no such result")
-        story = format_run_history(self._last_episode_steps(), ending, self._name)
+        story = tell_run_history(self._last_episode_steps(), ending, self._name)
         first = (examples or instead)[0]
         names = find_record_ids(self._baseline.topics, first.text)
         about = names[0] if names else first.key or format_result(first)
@@ -437,13 +445,13 @@ class _BaselineComparer:
         """Return the finding for results that belong to no known input record."""
         first = results[0]
         verb = "is missing" if anomaly == "lost" else "is repeated"
-        story = format_run_history(self._assigned.steps, [f"{format_result(first)} {verb}"], self._name)
+        story = tell_run_history(self._assigned.steps, [f"{format_result(first)} {verb}"], self._name)
         return self._build_finding(
             anomaly, first.key or format_result(first), cause, _true_facts(shown), story, len(results)
         )
 
     def _build_finding(
-        self, anomaly: str, record: str, cause: AnomalyCause, facts: Set[Fact], story: list[str], count: int
+        self, anomaly: str, record: str, cause: AnomalyCause, facts: Set[Fact], story: Story, count: int
     ) -> Finding:
         usage = self._assigned.usage
         episode, end_s = self._assigned.find_episode_causing_anomaly(anomaly, record)
@@ -464,7 +472,7 @@ class _BaselineComparer:
             marks=_sample_steps_for_report_timeline(list(steps), record) if story else [],
             output=episode.output,
         )
-        return replace(finding, cures=suggest_fixes(finding, self._baseline))
+        return replace(finding, fixes=suggest_fixes(finding, self._baseline))
 
     def _is_duplicate_avoidable(self, repeat: Finding) -> bool:
         """Return True if the application's design can prevent a repeat, or if no fault that took place excuses it."""

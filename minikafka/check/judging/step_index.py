@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from math import inf
 
-from minikafka.check.cures import Setting
+from minikafka.advice.cure import Setting
 from minikafka.check.observation.application_run import ApplicationRun, Position, RunStep
 
 OF_RESULT = ("sent", "acknowledged", "refused", "unconfirmed")

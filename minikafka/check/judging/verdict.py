@@ -2,13 +2,15 @@
 
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from msgspec import structs
 
 from minikafka.check.anomaly_cause import ALWAYS_AVOIDABLE
 from minikafka.check.check_options import FAULTS, CheckOptions
-from minikafka.check.judging.findings import Finding, format_finding, merge_findings, summarize_findings
+from minikafka.check.episode import KILL_MOMENTS
+from minikafka.check.judging.findings import Finding, format_finding, merge_findings, summarize_findings, tell_finding
+from minikafka.check.remarks import Remark
 from minikafka.core.base.words import format_count, format_list
 
 LISTED_FAULTS_MAX = 8
@@ -18,6 +20,16 @@ WITHOUT_FAULTS = "without faults"
 
 type Drive = Callable[[Coroutine[Any, Any, Any]], Any]
 """Runs a coroutine in an event loop of its own, and returns its result."""
+
+
+type Tone = Literal["plain", "harm", "health"]
+
+
+class VerdictLine(NamedTuple):
+    """A line of a verdict, and whether a terminal highlights it."""
+
+    text: str
+    tone: Tone = "plain"
 
 
 class Progress:
@@ -62,13 +74,14 @@ class ApplicationFailed(AssertionError):
 class Verdict:
     """The result of a check.
 
-    Args:
+    Attributes:
         basis: how many records had a result without faults, and where.
         runs: the number of runs with faults that were judged.
         findings: one for each cause, the worst first. The application passes if there is none.
         accepted: the repeats that `repeats` or `at_least_once` accepts.
         remarks: sentences that do not fail the check. They name what it has not compared, and harm from faults
             that the application need not survive.
+        notes: the same as values.
         covered: the seeds in which each fault took place.
         not_covered: the reason for each fault that did not take place.
         seconds: the time that the check took.
@@ -83,7 +96,7 @@ class Verdict:
     runs: int
     findings: Sequence[Finding] = ()
     accepted: Sequence[Finding] = ()
-    remarks: Sequence[str] = ()
+    notes: Sequence[Remark] = ()
     covered: Mapping[str, Sequence[int]] = field(default_factory=dict)
     not_covered: Mapping[str, str] = field(default_factory=dict)
     seconds: float = 0.0
@@ -91,6 +104,11 @@ class Verdict:
     episodes: Mapping[str, Sequence[str]] = field(default_factory=dict)
     is_shared: bool = False
     default_faults: Sequence[str] = ()
+
+    @property
+    def remarks(self) -> list[str]:
+        """The remarks as text."""
+        return [str(remark) for remark in self.notes]
 
     @property
     def faults_by_episode_or_seed(self) -> Mapping[str, Sequence[str]]:
@@ -116,18 +134,17 @@ class Verdict:
         return f"{total} in {self.seconds:.0f} s: {outcome or 'nothing lost, nothing repeated'}"
 
     @property
-    def brief_coverage(self) -> str:
+    def coverage_lines(self) -> list[str]:
         """The faults that took place, or their number if they are many, and a list of those that did not."""
-        kill = f"{FAULTS['kill']} "  # the moment of the kill follows
-        moments = [name.removeprefix(kill) for name in self.covered if name.startswith(kill)]
-        faults = [name for name in self.covered if not name.startswith(kill)]
+        moments = [KILL_MOMENTS[name] for name in self.covered if name in KILL_MOMENTS]
+        faults = [name for name in self.covered if name not in KILL_MOMENTS]
         if moments:
-            faults.insert(0, kill + format_list(moments))
+            faults.insert(0, f"{FAULTS['kill']} {format_list(moments)}")
         if len(faults) > LISTED_FAULTS_MAX:
             faults = [f"{len(self.covered)} faults, which --json and --report list"]
         text = f"Covered: {'; '.join(faults) or 'no fault'}"
         missing = [f"- {name}: {why}" for name, why in self.not_covered.items()]
-        return "\n".join([text, "Not covered:", *missing]) if missing else text
+        return [text, "Not covered:", *missing] if missing else [text]
 
     @property
     def conclusion(self) -> str:
@@ -154,6 +171,11 @@ class Verdict:
         return f"{self.conclusion} {self.scope}".strip()
 
     @property
+    def tone(self) -> Tone:
+        """The tone of the lines that give the result."""
+        return "harm" if self.findings else "plain" if self.interrupted else "health"
+
+    @property
     def caveats(self) -> list[str]:
         """What a pass does not show; nothing for any other verdict."""
         passed = not self.findings and not self.interrupted
@@ -168,18 +190,26 @@ class Verdict:
         """Return the story of a finding, with its cures and the command that repeats its run."""
         return format_finding(finding, self.replay_command(finding))
 
-    def text(self, *, explain: bool = False) -> str:
-        """Return the verdict as the command prints it to a pipe. With `explain`, unavoidable repeats get stories too."""
+    def lines(self, *, explain: bool = False) -> list[VerdictLine]:
+        """Return the lines of `text`."""
         tells_all = explain or self.options.seed is not None or self.options.episode is not None
-        stories = [self.story(f) for f in self.findings if f.is_avoidable or tells_all]
+        opening = [*map(VerdictLine, filter(None, [self.scope])), VerdictLine(self.basis)]
+        paragraphs = [[*opening, VerdictLine(self.summary, self.tone)]]
+        for finding in self.findings:
+            if finding.is_avoidable or tells_all:
+                details = tell_finding(finding, self.replay_command(finding))
+                paragraphs.append([VerdictLine(finding.title, "harm"), *map(VerdictLine, details)])
         for finding in self.findings:
             if not (finding.is_avoidable or tells_all):
-                fixes = [f"Fix: {cure}" for cure in finding.cures[:1]]
-                stories.append("\n".join([f"{finding.title}: {finding.cause}", *fixes]))
-        ending = [f"Remark: {remark}" for remark in self.remarks]
-        ending += [self.brief_coverage, *self.caveats, self.conclusion]
-        opening = [*filter(None, [self.scope]), self.basis, self.summary]
-        return "\n\n".join(["\n".join(opening), *stories, "\n".join(ending)])
+                fixes = [VerdictLine(f"Fix: {cure}") for cure in finding.cures[:1]]
+                paragraphs.append([VerdictLine(f"{finding.title}: {finding.cause}"), *fixes])
+        ending = [*(f"Remark: {remark}" for remark in self.notes), *self.coverage_lines, *self.caveats]
+        paragraphs.append([*map(VerdictLine, ending), VerdictLine(self.conclusion, self.tone)])
+        return [*(VerdictLine(""), *lines) for lines in paragraphs][1:]
+
+    def text(self, *, explain: bool = False) -> str:
+        """Return the verdict as the command prints it to a pipe. With `explain`, unavoidable repeats get stories too."""
+        return "\n".join(line.text for line in self.lines(explain=explain))
 
     def without_secrets(self, *, is_shared: bool = False) -> Verdict:
         """Return a copy of the verdict in which secrets are replaced with `***`."""
@@ -189,7 +219,7 @@ class Verdict:
             return structs.replace(
                 finding,
                 record=mask(finding.record),
-                story=list(map(mask, finding.story)),
+                steps=[(at_s, mask(text)) for at_s, text in finding.steps],
                 output=list(map(mask, finding.output)),
             )
 
@@ -197,7 +227,7 @@ class Verdict:
             self,
             findings=list(map(mask_secrets, self.findings)),
             accepted=list(map(mask_secrets, self.accepted)),
-            remarks=list(map(mask, self.remarks)),
+            notes=[remark.without_secrets(mask) for remark in self.notes],
             not_covered={name: mask(why) for name, why in self.not_covered.items()},
             is_shared=is_shared,
         )
@@ -209,7 +239,7 @@ class Verdict:
             "runs": self.runs,
             "findings": [finding.as_dict() for finding in self.findings],
             "accepted": [finding.as_dict() for finding in self.accepted],
-            "remarks": list(self.remarks),
+            "remarks": self.remarks,
             "covered": {name: list(seeds) for name, seeds in self.covered.items()},
             "not_covered": dict(self.not_covered),
             **({"episodes": dict(self.episodes)} if self.episodes else {}),
@@ -221,7 +251,7 @@ def build_verdict(
     options: CheckOptions,
     baseline_summary: str,
     runs: Sequence[JudgedRun],
-    remarks: Sequence[str],
+    remarks: Sequence[Remark],
     not_covered: Mapping[str, str],
 ) -> Verdict:
     """Return the verdict of all runs or episodes."""
@@ -237,7 +267,7 @@ def build_verdict(
         runs=len(runs),
         findings=[finding for finding in merged if finding not in accepted],
         accepted=accepted,
-        remarks=remarks,
+        notes=remarks,
         covered=covered,
         not_covered={name: why for name, why in not_covered.items() if name not in covered},
         episodes={run.episode: run.faults for run in runs if run.episode},

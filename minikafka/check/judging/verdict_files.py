@@ -96,7 +96,7 @@ def _render_junit(title: str, outcome: Verdict | CheckImpossible) -> str:
             findings = [finding for finding in outcome.findings if labels & set(finding.episode_or_seed_labels)]
             test_case = add_test_case(name)
             if findings:
-                failure = SubElement(test_case, "failure", message=findings[0].cause, type=findings[0].kind)
+                failure = SubElement(test_case, "failure", message=str(findings[0].cause), type=findings[0].kind)
                 failure.text = "\n\n".join(map(outcome.story, findings))
         for name, why in outcome.not_covered.items():
             SubElement(add_test_case(name), "skipped", message=why)
@@ -209,7 +209,7 @@ def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
                 shapes.append(html_element("circle", "", hint, cx=time_to_x(at_s), cy=y, r=5))
             fatal_y = y if at_s == finding.fatal_s else fatal_y
     if finding.fatal_s is not None:
-        hint = html_element("title", "", finding.cause)
+        hint = html_element("title", "", str(finding.cause))
         shapes.append(html_element("circle", "fatal", hint, cx=time_to_x(finding.fatal_s), cy=fatal_y or _TOP, r=10))
     lines = [(time_to_x(at_s), _LINES[kind]) for at_s, kind, _ in marks if kind in _LINES and at_s >= first_s]
     # An outage refuses many writes in a row.

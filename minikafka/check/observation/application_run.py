@@ -11,8 +11,8 @@ from typing import Literal, NamedTuple, override
 
 from msgspec import Struct
 
+from minikafka.advice.cure import Setting
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.cures import Setting
 
 type StepKind = Literal[
     "stored",
@@ -44,8 +44,6 @@ type StepKind = Literal[
 
 CONFIRMING_KILL = "a kill at an early commit"
 """The fault that shows whether a committed record without a result is lost."""
-ONE_INSTANCE_ENDED = "one of two instances ended"
-"""The start of an event's text. It is not a `stopped` step, because the other instance keeps running."""
 RARE_READ = -1
 """The number of a statement that looks like a read and is too rare to belong to each record."""
 
@@ -92,6 +90,8 @@ class RunStep(NamedTuple):
         automatic: True for a commit that the application did not request.
         ending: True for a commit that the application requested after SIGTERM.
         clean: True if a program stopped with exit code 0, or with 143 after SIGTERM.
+        ends_instance: True for the `event` that one of two instances has ended. It is not a `stopped` step, because the
+            other instance keeps running.
     """
 
     at_s: float
@@ -103,6 +103,7 @@ class RunStep(NamedTuple):
     automatic: bool = False
     ending: bool = False
     clean: bool = False
+    ends_instance: bool = False
 
     @property
     def is_sequence_error(self) -> bool:
@@ -171,6 +172,7 @@ class KafkaUsage(Struct):
     client: str = ""
     groups: list[str] = []
     has_classic_group: bool = False
+    has_consumer_protocol: bool = False
     commits: int = 0
     commit_s: float | None = None
     commits_next_offset: bool = False

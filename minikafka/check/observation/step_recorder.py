@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from typing import Any, Literal
 from uuid import UUID
 
-from minikafka.check.cures import Setting
+from minikafka.advice.cure import Setting
 from minikafka.check.observation.application_run import KafkaUsage, Position, RunStep, StepKind
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.observation.results import AppResult, ResultDecoder
@@ -110,6 +110,11 @@ class StepRecorder:
         if kind in ("rebalanced", "started"):
             self._has_rebalanced = kind == "rebalanced"
         self._insert_step_and_notify(RunStep(self.now(), kind, records, position, text, number))
+
+    def add_instance_exit(self, how: str) -> None:
+        """Add the event that one of two instances has ended."""
+        text = f"one of two instances ended: {how}"
+        self._insert_step_and_notify(RunStep(self.now(), "event", text=text, ends_instance=True))
 
     def _insert_step_and_notify(self, step: RunStep, *, is_after_exit: bool = False) -> None:
         """Add a step. A request of a process that has ended is inserted before that end."""

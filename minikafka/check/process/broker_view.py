@@ -10,11 +10,11 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, override
 
+from minikafka.advice.cure import Setting
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_journal import RequestJournal
 from minikafka.check.check_options import RELEASE
-from minikafka.check.cures import Setting
 from minikafka.check.observation.application_run import KafkaUsage, Position
 from minikafka.check.observation.results import is_internal_topic
 from minikafka.check.observation.step_recorder import OFFSET_APIS, StepRecorder, error_code
@@ -234,6 +234,7 @@ class ClientRequestObserver(RequestJournal):
         is_classic = hasattr(response, "generation_id")
         usage = self._recorder.usage
         usage.has_classic_group |= is_classic
+        usage.has_consumer_protocol |= not is_classic
         # kafkajs sends no software name, but no other client has this assignor.
         is_kafkajs = field_or_default(response, "protocol_name", None) == "RoundRobinAssigner"
         if is_kafkajs:

@@ -6,7 +6,6 @@ import signal
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from minikafka.check.observation.application_run import ONE_INSTANCE_ENDED
 from minikafka.check.observation.results import ERROR
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.check.process.broker_view import ClientRequestObserver, PartitionKey
@@ -172,7 +171,7 @@ class ProgramSupervisor:
             self._instances.remove(instance)
             how = "its process is gone" if code is None else f"exit code {code}"
             if self._instances:
-                self._recorder.add_step("event", text=f"{ONE_INSTANCE_ENDED}: {how}")
+                self._recorder.add_instance_exit(how)
             elif instance.is_ended_by_check and code in (None, -signal.SIGTERM):
                 self._recorder.add_process_exit("killed")
             else:

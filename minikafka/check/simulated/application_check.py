@@ -9,7 +9,7 @@ from importlib.util import find_spec
 import msgspec
 from msgspec import structs
 
-from minikafka.check.anomaly_cause import SETTINGS_AGAINST, TriedSettings, are_causes_related
+from minikafka.check.anomaly_cause import SETTINGS_AGAINST, AnomalyCause, TriedSettings, are_causes_related
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import derive_baseline
@@ -22,6 +22,7 @@ from minikafka.check.judging.baseline_losses import FailsWithoutFaults, refuse_e
 from minikafka.check.judging.findings import Finding, RunOutcome, TriedCure
 from minikafka.check.judging.verdict import Drive, JudgedRun, Progress, Verdict, build_verdict
 from minikafka.check.observation.observed_run import ObservedRun
+from minikafka.check.remarks import Remark
 from minikafka.check.simulated.application_loading import application_display_name
 from minikafka.check.simulated.obstacles import describe_obstacles, exit_reasons, refuse_for_obstacles
 from minikafka.core.base.extras import install_instruction
@@ -61,7 +62,7 @@ class ApplicationCheck:
         if not self._runs:
             return None
         obstacles = [f"{run}, {text}" for text, run in self._obstacles.items()][:_OBSTACLES_SHOWN_MAX]
-        remarks = [*self._baseline.remarks, *obstacles, *self._broken]
+        remarks = [*self._baseline.remarks, *map(Remark, [*obstacles, *self._broken])]
         options = self._options
         missed = self._reasons(options.faults if options.seed is None else ()) | self._missed
         verdict = build_verdict(options, self._baseline.basis, self._runs, remarks, missed)
@@ -179,7 +180,7 @@ class ApplicationCheck:
         seeds = self._options.seeds
         runs = self._runs
         broken = self._broken
-        causes: set[tuple[str, str]] = set()
+        causes: set[tuple[str, AnomalyCause]] = set()
         new_at = 0
         with closing(self._run_seeds_in_workers("run_application", seeds)) as reports:
             for report in _in_seed_order(seeds, reports):

@@ -15,7 +15,7 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 from aiokafka.producer.message_accumulator import BatchBuilder
 
-from minikafka.check.cures import Setting
+from minikafka.advice.cure import Setting
 from minikafka.check.observation.application_run import Position
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.check.simulated.result_topics import limit_replicas_to_broker_count, new_topic_durability_settings

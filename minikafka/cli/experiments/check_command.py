@@ -82,16 +82,13 @@ def _print_verdict(verdict: Verdict, *, as_json: bool, explain: bool) -> None:
     if as_json:
         show_data(json.dumps(verdict.as_dict()))
         return
-    marked: dict[str, str] = {finding.title: Harm(finding.title) for finding in verdict.findings}
-    if verdict.findings or not verdict.interrupted:
-        mark = Harm if verdict.findings else Health
-        marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion, verdict.headline)}
     if explain or not is_stdout_terminal():
-        lines = verdict.text(explain=explain).split("\n")
+        lines = verdict.lines(explain=explain)
     else:
         lines = fit_verdict_to_screen(verdict, terminal_width(sys.stdout))
+    marks = {"plain": str, "harm": Harm, "health": Health}
     for line in lines:
-        show_verdict(marked.get(line, line))
+        show_verdict(marks[line.tone](line.text))
 
 
 def _run_interruptibly(received_signals: list[int], work: Coroutine[Any, Any, Any]) -> Any:

@@ -109,7 +109,7 @@ def report(lines: Sequence[Mapping[str, Any]]) -> bool:
         if line["outcome"] not in ("found", "passed"):
             print(brief(line))
     findings = [(line, finding) for line in lines for finding in line["verdict"].get("findings", ())]
-    unknown = sum(finding["cause"] == AnomalyCause.UNKNOWN for _, finding in findings)
+    unknown = sum(finding["cause"] == AnomalyCause.UNKNOWN.sentence for _, finding in findings)
     useless = [
         f"{line['number']:3} a fix {objection}: {fix}"
         for line, finding in findings

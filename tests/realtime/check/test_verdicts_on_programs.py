@@ -34,8 +34,7 @@ def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause
     given.setdefault("jobs", 1 if given["runs"] == 1 else None)  # saves one run without faults
     findings = run_check_and_write_reports(read_options(None, given)).findings
     assert all(len(each.story) <= STORY_LINES_MAX for each in findings)
-    causes = {cause.sentence: cause for cause in AnomalyCause}
-    return {(each.kind, causes[each.cause]) for each in findings}
+    return {(each.kind, each.cause) for each in findings}
 
 
 MISTAKES: dict[str, Any] = {

@@ -7,7 +7,6 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.judging.application_anomalies import find_anomalies
 from minikafka.check.observation.application_run import (
-    ONE_INSTANCE_ENDED,
     ApplicationRun,
     KafkaUsage,
     Position,
@@ -78,7 +77,7 @@ def test_cause_of_a_duplicate_result_depends_on_idempotence(idempotent: bool, ex
     ("after_commit", "expected"),
     [
         (RunStep(9, "event", text="the paused instance continued"), AnomalyCause.DROPPED),
-        (RunStep(9, "event", text=f"{ONE_INSTANCE_ENDED}: exit code 1"), AnomalyCause.COMMITTED_EARLY),
+        (RunStep(9, "event", ends_instance=True), AnomalyCause.COMMITTED_EARLY),
         (RunStep(9, "killed"), AnomalyCause.COMMITTED_EARLY),
         (RunStep(9, "failed"), AnomalyCause.COMMITTED_EARLY),
     ],

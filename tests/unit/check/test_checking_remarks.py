@@ -8,6 +8,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import read_options
 from minikafka.check.checking import run_check_and_write_reports
 from minikafka.check.judging.verdict import Verdict
+from minikafka.check.remarks import Remark
 
 CODE = "print(f'{host}')"
 REMARK = "the placeholder {host} was replaced in the program's inline code"
@@ -23,7 +24,7 @@ def test_check_report_warns_that_a_placeholder_was_expanded_inside_inline_code()
 
     def drive(work):
         work.close()
-        return Verdict(options, "basis", 1, remarks=["of a run"])
+        return Verdict(options, "basis", 1, notes=[Remark("of a run")])
 
     first, second = run_check_and_write_reports(options, run_coroutine=drive).remarks
     assert first.startswith(REMARK)

@@ -7,14 +7,18 @@ from typing import Any
 
 import pytest
 
+from minikafka.advice.cure import Setting
+from minikafka.advice.profiles import recognize_client
+from minikafka.advice.wording import Program
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.cures import Setting, fit_cures
+from minikafka.check.cures import choose_cures, write_fixes
 
 KNOWN = [cause for cause in AnomalyCause if cause is not AnomalyCause.UNKNOWN]
 
 
-def fixes(cause: AnomalyCause, client: str, **options: Any) -> list[str]:
-    return fit_cures(cause.cures, client, **{"has_topics": True, **options})
+def fixes(cause: AnomalyCause, client: str, *, has_topics: bool = True, in_use: Any = (), **options: Any) -> list[str]:
+    program = Program(recognize_client(client), frozenset(in_use), has_topics=has_topics)
+    return [fix.text for fix in write_fixes(choose_cures(cause.cures, program, **options), program)]
 
 
 def test_transactions_are_suggested_only_if_results_go_to_topics() -> None:
@@ -112,6 +116,7 @@ SPELLINGS = {
     Setting.FIXED_GROUP: "as a group",
     Setting.OFFSETS_IN_TRANSACTION: "offset in one transaction|offsets in the transaction",
     Setting.TWO_IN_SYNC: r"min\.insync",
+    Setting.CLEAN_ELECTIONS: r"unclean\.leader",
 }
 
 

@@ -16,6 +16,7 @@ from minikafka.check.judging.verdict import Progress
 from minikafka.check.observation.application_run import KafkaUsage, PlayedEpisode
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.program_check import ProgramCheck
+from minikafka.check.remarks import Remark
 
 MISSING = Finding("lost", "7", 0, [], AnomalyCause.NOT_SENT_AGAIN, [], episode="lose-response")
 
@@ -49,7 +50,7 @@ def test_fault_that_never_triggered_is_reported_as_not_covered() -> None:
 
 def test_check_without_any_fault_keeps_the_remarks_that_may_explain_it() -> None:
     check = check_after(PlayedEpisode("lose-response", 0))
-    check._baseline.remarks.append("7 of 47 records stalled")
+    check._baseline.remarks.append(Remark("7 of 47 records stalled"))
     with pytest.raises(CheckImpossible, match="no fault took place") as caught:
         check._final_verdict()
     assert caught.value.output == ["Remark: 7 of 47 records stalled"]

@@ -5,11 +5,12 @@ from typing import Any
 
 import pytest
 
+from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.verdict import JudgedRun, build_verdict
 from minikafka.check.judging.verdict_files import write_junit_and_html_reports
 from minikafka.harness.passwords import make_password_masker
+from tests.support.check_findings import make_finding
 
 
 @pytest.mark.parametrize(
@@ -37,7 +38,7 @@ def test_reports_have_no_password(given: dict[str, Any], tmp_path: Path) -> None
     """The command that repeats a run has the options, and the title has the program."""
     files = {"folder": str(tmp_path), "junit": "a.xml", "report": "a.html"}
     options = CheckOptions(**{"program": ("worker",), **files, **given})
-    finding = Finding("lost", "order-1", 0, ["a story"], "why", [])
+    finding = make_finding("lost", "order-1", 0, ["a story"], AnomalyCause.UNKNOWN, [])
     verdict = build_verdict(options, "The basis", [JudgedRun(0, ["a kill"], [finding])], [], {})
     write_junit_and_html_reports(options, verdict)
     for text in (verdict.text(), *(path.read_text("utf-8") for path in tmp_path.iterdir())):
@@ -52,7 +53,7 @@ def test_report_files_mask_option_values_that_could_be_secrets(option, value, tm
     files = {"folder": str(tmp_path), "junit": "a.xml", "report": "a.html"}
     options = CheckOptions(program=("worker",), **files, **{option: pairs})
     output = value.replace("{http}", "http://127.0.0.1:80").splitlines()
-    finding = Finding("lost", "order-1", 0, ["a story"], "why", [], output=output)
+    finding = make_finding("lost", "order-1", 0, ["a story"], AnomalyCause.UNKNOWN, [], output=output)
     write_junit_and_html_reports(options, build_verdict(options, "", [JudgedRun(0, ["a kill"], [finding])], [], {}))
     for name in ("a.xml", "a.html"):
         text = (tmp_path / name).read_text("utf-8")

@@ -39,8 +39,8 @@ def test_results_without_a_record_id_are_compared_by_default_only_if_fault_free_
     steady = baseline(rows, rows, results="cat")
     assert steady.basis.endswith("the check also compares 2 totals without an id")
     assert not steady.remarks
-    assert remark in baseline(rows, other, results="cat").remarks
-    assert remark in baseline(rows, rows, results="cat", compare="ids").remarks
+    assert remark in map(str, baseline(rows, other, results="cat").remarks)
+    assert remark in map(str, baseline(rows, rows, results="cat", compare="ids").remarks)
     assert remark not in baseline(rows, rows, results="cat", compare="all").remarks
 
 
@@ -67,7 +67,8 @@ def test_topic_without_ids_must_have_as_many_results_as_there_are_processed_reco
     complete = with_audit(["sent"] * 50)
     found = baseline(complete, complete)
     (remark,) = found.remarks
-    assert remark.startswith("the results in audit have no ids and are only counted")
+    assert remark.observation == "the results in audit have no ids and are only counted"
+    assert (remark.rule, remark.level) == ("no-id", "scope")
     assert found.shortfalls(complete.results[:-2]) == {"audit": 2}
     assert found.shortfalls(complete.results[2:-2]) == {}
     assert found.shortfalls(complete.results[1:]) == {"audit": -1}
@@ -79,7 +80,7 @@ def test_fault_free_run_reports_how_many_records_have_a_result() -> None:
     found = baseline(few, few)
     assert found.basis == "Without faults, 5 of 50 records have a result in the topic invoices"
     assert [found.counts[f"order-{n}"]["invoices"] for n in (0, 1, 5)] == [(2, 2), (1, 1), (0, 0)]
-    assert found.remarks[0].startswith("45 of 50 records had no result")
+    assert found.remarks[0].observation.startswith("45 of 50 records had no result")
 
 
 @pytest.mark.parametrize(
@@ -97,7 +98,7 @@ def test_record_without_a_result_is_stalled_unless_the_program_has_moved_past_it
     commits = [] if committed is None else [RunStep(2, "committed", position=Position("orders", 0, committed))]
     seen = replace(run(f"order-{n}" for n in with_result), steps=commits, usage=KafkaUsage(commits=len(commits)))
     found = baseline(seen, seen).remarks
-    assert [text[: len(start)] for text, start in zip(found, remarks, strict=True)] == remarks
+    assert [str(each)[: len(start)] for each, start in zip(found, remarks, strict=True)] == remarks
 
 
 @pytest.mark.parametrize(
@@ -154,7 +155,7 @@ def test_undecodable_results_that_vary_between_runs_abort_the_check_unless_bytes
     for runs in ([binary("a"), binary("b")], [binary("a", "it ends too early")]):
         with pytest.raises(CheckImpossible, match=r"cannot be decoded.*--ignore bytes"):
             baseline(*runs)
-        assert "bytes are not compared" in baseline(*runs, ignore=("bytes",)).remarks[0]
+        assert "bytes are not compared" in baseline(*runs, ignore=("bytes",)).remarks[0].observation
 
 
 def test_fault_free_runs_with_very_different_result_counts_are_refused() -> None:

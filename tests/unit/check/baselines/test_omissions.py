@@ -94,7 +94,7 @@ def test_corrupted_result_field_fails_the_check_unless_the_report_lists_it_as_ig
     value = row.pop(field)
     if damage != "remove":
         row[field] = 2 * value if damage == "double" and value else changed(value)
-    is_named = any(re.match(rf"the values of [^:]*\b{field}\b", r) for r in baseline.remarks)
+    is_named = any(re.match(rf"the values of [^:]*\b{field}\b", r.observation) for r in baseline.remarks)
     assert is_named or compare_run_with_baseline(observed(rows, place=place), baseline, "worker", 0)
 
 
@@ -105,7 +105,8 @@ def test_corrupted_result_field_fails_the_check_unless_the_report_lists_it_as_ig
 def test_auto_increment_field_is_ignored_in_comparisons_unless_shown_to_depend_on_the_input(order, ignored):
     baseline = baseline_for(["amount", "serial", "price", "tries"], order=order)
     assert baseline.ignored == ignored
-    assert baseline.remarks[0].endswith(f"[{ignored['serial']}]")
+    assert baseline.remarks[0].rule == ignored["serial"]
+    assert baseline.remarks[0].level == "fact"
 
 
 def test_counter_that_skips_values_and_ends_too_high_is_reported_as_double_counting():

@@ -6,15 +6,17 @@ from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS,
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
+from minikafka.check.cures import write_fixes
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.loss_causes import LossCauses
 from minikafka.check.episodes.search import RERUNS_WITHOUT_KILL_MAX, EpisodeSearch
 from minikafka.check.evidence import Fact
 from minikafka.check.input.input_records import build_input_records
-from minikafka.check.judging.findings import Finding, merge_findings
+from minikafka.check.judging.findings import merge_findings
 from minikafka.check.judging.verdict import Progress
 from minikafka.check.observation.application_run import CONFIRMING_KILL, KafkaUsage, PlayedEpisode
 from minikafka.check.observation.observed_run import ObservedRun
+from tests.support.check_findings import make_finding, sentences_of
 
 
 async def search_with(
@@ -58,7 +60,7 @@ async def search_with(
                 details["facts"] = [Fact.DELIVERED, Fact.COMMITTED, Fact.UNACKNOWLEDGED, Fact.WRITE_FAILED]
                 is_killed = episode.event in ("kill", "stop") or CONFIRMING_KILL in report.faults
                 details["has_kept_running"] = keeps_running and not is_killed
-                return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], **details)]
+                return run, [make_finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], **details)]
         return run, []
 
     search = EpisodeSearch(options, baseline, choice, play, progress)
@@ -95,7 +97,7 @@ async def test_early_commit_gets_one_story_whichever_faults_reveal_it():
     search, _ = await search_with(list(loses), loses=loses)
     runs = search.finished_episodes_with_findings()
     (finding,) = merge_findings(finding for run in runs for finding in run.findings)
-    assert (finding.story, finding.records) == (["kill-after-commit"], 2)
+    assert (sentences_of(finding), finding.records) == (["kill-after-commit"], 2)
 
 
 async def test_ignored_error_gets_one_story_even_if_held_writes_time_out():
@@ -109,7 +111,7 @@ async def test_ignored_error_gets_one_story_even_if_held_writes_time_out():
     search, _ = await search_with(list(loses), loses=loses, loses_without_kill=without_kill, kills=True)
     runs = search.finished_episodes_with_findings()
     (finding,) = merge_findings(finding for run in runs for finding in run.findings)
-    assert (finding.story, finding.cause) == (["refuse"], AnomalyCause.ERROR_SWALLOWED)
+    assert (sentences_of(finding), finding.cause) == (["refuse"], AnomalyCause.ERROR_SWALLOWED)
 
 
 @pytest.mark.parametrize(
@@ -150,7 +152,7 @@ async def test_rerun_without_the_kill_decides_the_cause_of_a_loss_after_a_distur
 async def test_verdict_lists_the_remaining_causes_and_their_cures_if_the_reruns_miss_the_commit():
     search, log = await search_with(list(IGNORED), loses=IGNORED, kills=True, commits_ahead=False)
     (finding,) = (finding for run in search.finished_episodes_with_findings() for finding in run.findings)
-    assert (finding.cause, tuple(finding.cures)) == (AnomalyCause.UNDETERMINED, AnomalyCause.UNDETERMINED.cures)
+    assert (finding.cause, finding.fixes) == (AnomalyCause.UNDETERMINED, write_fixes(AnomalyCause.UNDETERMINED.cures))
     assert log.count(["refuse"]) == 1 + RERUNS_WITHOUT_KILL_MAX
 
 
@@ -209,7 +211,7 @@ async def test_dropped_record_is_attributed_to_an_early_commit_or_ignored_error_
     loses = {"slow-result": AnomalyCause.DROPPED, "refuse": cause}
     search, _ = await search_with(list(loses), loses=loses)
     (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
-    assert (finding.story, finding.cause) == (["refuse"], cause)
+    assert (sentences_of(finding), finding.cause) == (["refuse"], cause)
 
 
 @pytest.mark.parametrize("cause", [cause for cause in COMMITS_WITHOUT_RESULT if cause.name != "LOST_ON_THE_WAY"])
@@ -217,7 +219,7 @@ async def test_bug_that_loses_records_from_both_the_input_and_the_retry_topic_is
     loses = {"slow-result": AnomalyCause.LOST_ON_THE_WAY, "refuse": cause}
     search, _ = await search_with(list(loses), loses=loses)
     (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
-    assert (finding.story, finding.cause, finding.records) == (["refuse"], cause, 2)
+    assert (sentences_of(finding), finding.cause, finding.records) == (["refuse"], cause, 2)
 
 
 @pytest.mark.parametrize("others", [{}, {"refuse": AnomalyCause.ERROR_SWALLOWED}])
@@ -230,8 +232,8 @@ async def test_record_lost_from_a_retry_topic_is_not_blamed_on_an_ignored_error_
 @pytest.mark.parametrize("inferred", [AnomalyCause.HIGHEST_OFFSET, AnomalyCause.ERROR_SWALLOWED])
 @pytest.mark.parametrize("alternative", [AnomalyCause.SKIPPED, AnomalyCause.TAKEN_FOR_DONE])
 def test_ambiguous_record_loss_is_attributed_to_a_cause_observed_under_another_fault(inferred, alternative):
-    unclear = Finding("lost", "order-1", 0, ["unclear"], inferred, [], alternative_causes=[alternative])
-    clear = Finding("lost", "order-2", 0, ["clear"], alternative, [])
+    unclear = make_finding("lost", "order-1", 0, ["unclear"], inferred, [], alternative_causes=[alternative])
+    clear = make_finding("lost", "order-2", 0, ["clear"], alternative, [])
     for findings in ([unclear], [unclear, clear]):
         causes = LossCauses([(finding, PlayedEpisode("", 0)) for finding in findings])
         (merged,) = merge_findings(map(causes.attribute, findings))
@@ -242,7 +244,7 @@ def test_ambiguous_record_loss_is_attributed_to_a_cause_observed_under_another_f
 async def test_bad_record_is_a_finding_only_if_good_records_are_gone(cause):
     loses = {"bad-record": cause}
     search, _ = await search_with(list(loses), loses=loses)
-    assert any("--fault bad-record" in remark for remark in search.remarks_for_verdict()) == (
+    assert any("--fault bad-record" in remark.sequel for remark in search.remarks_for_verdict()) == (
         cause is not AnomalyCause.DROPPED
     )
     assert causes_of(search) == ([cause] if cause is AnomalyCause.DROPPED else [])

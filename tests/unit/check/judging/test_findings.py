@@ -4,13 +4,14 @@ import msgspec
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.cures import write_fixes
 from minikafka.check.judging.findings import Finding, format_finding, merge_findings, summarize_findings
+from tests.support.check_findings import make_finding
 
 
 def found(seed: int, anomaly: str, record: str, *story: str, records: int = 1) -> Finding:
     """Return a finding of one run."""
-    cause = f"{anomaly} for a reason."
-    return Finding(anomaly, record, seed, story, cause, ["one", "another"], records)
+    return make_finding(anomaly, record, seed, story, AnomalyCause.NOT_REACHED, ["one", "another"], records)
 
 
 def test_anomalies_with_the_same_cause_merge_into_one_finding_with_the_shortest_example() -> None:
@@ -31,9 +32,9 @@ def test_finding_text_gives_the_cause_the_fixes_and_the_replay_command() -> None
     (finding,) = merge_findings([found(7, "stuck", "order-1", "a", "b")])
     assert format_finding(finding, "check 'my app' --seed 7").splitlines() == [
         "Never processed: order-1 (seed 7)",
-        "a",
-        "b",
-        "Why: stuck for a reason.",
+        "           a",
+        "           b",
+        "Why: the application did not process it, although its offset was never committed.",
         "Fix: one",
         "  or: another",
         "Again: check 'my app' --seed 7",
@@ -44,7 +45,7 @@ def test_finding_text_gives_the_cause_the_fixes_and_the_replay_command() -> None
 def test_cause_prints_as_a_sentence_and_round_trips_through_json(name: str) -> None:
     """A worker sends its findings as JSON."""
     cause = AnomalyCause[name]
-    finding = Finding("lost", "order-1", 0, [], cause, cause.cures)
+    finding = Finding("lost", "order-1", 0, [], cause, write_fixes(cause.cures))
     assert f"{finding.cause}" == finding.as_dict()["cause"] == cause.sentence
     assert msgspec.json.decode(msgspec.json.encode(finding), type=Finding).cause is cause
 

@@ -5,10 +5,10 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from minikafka.advice.cure import Setting
 from minikafka.check.anomaly_cause import LOOPS, AnomalyCause
 from minikafka.check.baselines.baseline_reading import derive_baseline
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.cures import Setting
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
 from minikafka.check.judging.verdict import JudgedRun, Verdict, build_verdict

@@ -3,9 +3,9 @@
 import pytest
 
 from minikafka.check.judging.application_anomalies import find_anomalies
-from minikafka.check.judging.record_story import format_record_history
+from minikafka.check.judging.record_story import tell_record_history
 from minikafka.check.observation.application_run import ApplicationRun, KafkaUsage, Position, RunStep
-from minikafka.core.base.story import STORY_LINES_MAX
+from minikafka.core.base.story import STORY_LINES_MAX, format_timestamped_lines
 
 ORDER = Position("orders", 1, 12)
 
@@ -15,7 +15,7 @@ def story(steps: list[RunStep], results: int = 0, *, sees_calls: bool = True) ->
     places = [Position("invoices", 0, offset) for offset in range(results)]
     run = ApplicationRun(steps, {"order-37": ORDER}, {"order-37": places}, usage=KafkaUsage(sees_calls))
     (anomaly,) = find_anomalies(run)
-    return format_record_history(run, anomaly, "worker")
+    return format_timestamped_lines(tell_record_history(run, anomaly, "worker"))
 
 
 def test_event_history_of_a_lost_record_lists_only_its_relevant_events() -> None:

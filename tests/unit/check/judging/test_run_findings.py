@@ -6,7 +6,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.baselines.baseline_reading import derive_baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.judging.run_findings import compare_run_with_baseline
@@ -30,10 +29,8 @@ def judged(faulty: ObservedRun, *calm: ObservedRun, **options: Any) -> list[tupl
     """Return the anomaly, the record and the name of the cause of each finding."""
     baseline = derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], calm)
     assert not compare_run_with_baseline(calm[-1], baseline, "worker", 0)
-    causes = {cause.sentence: cause.name for cause in AnomalyCause}
     return [
-        (each.kind, each.record, causes[each.cause])
-        for each in compare_run_with_baseline(faulty, baseline, "worker", 1)
+        (each.kind, each.record, each.cause.name) for each in compare_run_with_baseline(faulty, baseline, "worker", 1)
     ]
 
 

@@ -23,7 +23,7 @@ def test_saved_runs_of_sample_programs_yield_the_expected_findings_and_none_with
     findings = [f for f in findings if not (f.is_repeat and options_of(name).at_least_once)]
     assert faulty.episodes[0].faults
     assert not compare_run_with_baseline(calm, baseline, "worker", 0)
-    assert {each.cause for each in findings} == {AnomalyCause[c].sentence for c in check.causes}
+    assert {each.cause for each in findings} == {AnomalyCause[c] for c in check.causes}
     assert all(check.line in "\n".join(each.story) for each in findings)
 
 
@@ -55,7 +55,7 @@ def test_record_that_vanished_from_a_retry_topic_was_lost_by_the_brokers() -> No
     faulty.vanished = [each.position for each in faulty.results if each.sink == "orders-retry"]
     faulty.results = [each for each in faulty.results if each.sink != "orders-retry"]
     (finding,) = compare_run_with_baseline(faulty, baseline, "worker", 0)
-    assert finding.cause == AnomalyCause.RESULT_VANISHED.sentence
+    assert finding.cause is AnomalyCause.RESULT_VANISHED
 
 
 @pytest.mark.parametrize("is_parallel", [False, True])
@@ -73,7 +73,7 @@ def test_reordering_is_reported_only_if_the_program_keeps_order_without_faults(i
     baseline = derive_baseline(options_of("commit-last"), ["orders"], runs)
     found = [each.kind for each in compare_run_with_baseline(backwards, baseline, "worker", 0)]
     assert found == ([] if is_parallel else ["reordered"])
-    assert any("order of the results" in each for each in baseline.remarks) == is_parallel
+    assert any(each.rule == "varying-order" for each in baseline.remarks) == is_parallel
 
 
 def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause]:
@@ -95,7 +95,7 @@ def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause
         options |= {"results": "cat", "output": ("invoices",)}
     baseline = derive_baseline(replace(options_of("commit-last"), **options), ["orders"], runs)
     found = {each.cause for each in compare_run_with_baseline(last, baseline, "worker", 0)}
-    return [each for each in AnomalyCause if each.sentence in found]
+    return [each for each in AnomalyCause if each in found]
 
 
 @pytest.mark.parametrize("place", [COMMAND, "invoices", "totals"])

@@ -4,11 +4,13 @@ from html import unescape
 from pathlib import Path
 from xml.etree.ElementTree import Element, parse
 
+from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.verdict import JudgedRun, build_verdict
 from minikafka.check.judging.verdict_files import write_junit_and_html_reports
+from minikafka.check.remarks import Remark
+from tests.support.check_findings import make_finding
 
 MARKUP = '<em a="1">é &amp; ]]></em>'
 TEXT = MARKUP + "\x1b\0\udcff"
@@ -32,9 +34,9 @@ def suite_in(folder: Path) -> Element:
 
 def test_markup_in_user_text_is_escaped_in_junit_and_html_reports(tmp_path: Path) -> None:
     options = options_in(tmp_path)
-    finding = Finding("lost", TEXT, 0, [TEXT], TEXT, [TEXT], marks=[(1.0, "stored", True)])
+    finding = make_finding("lost", TEXT, 0, [TEXT], AnomalyCause.UNKNOWN, [TEXT], marks=[(1.0, "stored", True)])
     runs = [JudgedRun(0, ["a kill"], [finding]), JudgedRun(1, ["SIGTERM"], [])]
-    write_junit_and_html_reports(options, build_verdict(options, TEXT, runs, [TEXT], {"a pause": TEXT}))
+    write_junit_and_html_reports(options, build_verdict(options, TEXT, runs, [Remark(TEXT)], {"a pause": TEXT}))
     suite = suite_in(tmp_path)
     assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["3", "1", "1"]
 
