@@ -222,8 +222,9 @@ def describe_fault(fault: Fault, dedicated_controllers: Collection[int]) -> str:
         a, b = (fault.a, fault.b) if fault.oneway else sorted((fault.a, fault.b), key=rank)
         return str(structs.replace(fault, a=tuple(map(name_of, a)), b=tuple(map(name_of, b))))
     if (broker := getattr(fault, "broker", -1)) in dedicated_controllers:
-        text = str(structs.replace(fault, broker=name_of(broker)))
-        return text.replace("other brokers", "other nodes") if fault.effect().isolates else text
+        if fault.effect().isolates:
+            return f"{name_of(broker)} was cut off from all other nodes"
+        return str(structs.replace(fault, broker=name_of(broker)))
     return str(fault)
 
 

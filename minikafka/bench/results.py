@@ -245,12 +245,19 @@ class Explanation(Struct, frozen=True):
         kind: in the sentence, "delay" explains a time, and "warning" limits what the figures prove.
             "unexplained" names pauses whose cause is at least partly unknown.
         brief: the text without the numbers of one run, if possible, so that rows can share it.
+        subject: identifies a note that has numbers of one run. Of the notes with one subject, a row shows only the first.
     """
 
     kind: Literal["delay", "warning", "note", "unexplained"]
     text: str
     brief: str
     cure: str = ""
+    subject: str = ""
+
+
+def measured_note(text: str, subject: str) -> Explanation:
+    """Return a note that has numbers of one run, and no briefer form."""
+    return Explanation("note", text, text, subject=subject)
 
 
 class ExperimentRow(WriteFigures, kw_only=True):

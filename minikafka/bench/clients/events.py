@@ -205,7 +205,7 @@ class ClientControl:
     def report_error(self, error: object) -> None:
         """Report the first error of each kind. A later one, such as a fencing, may matter more than the first."""
         text = describe_error(error)
-        kind = re.sub(r"\d+", "", text)[:_KIND_MAX]
+        kind = error_kind(text)
         if kind not in self.errors and len(self.errors) < _KINDS_MAX:
             self.errors.add(kind)
             self.report([ClientFailure(text)])
@@ -236,3 +236,8 @@ def parse_producer_and_record_number(
         except ValueError:
             pass
     return OTHERS, offset
+
+
+def error_kind(text: str) -> str:
+    """Return what the messages of a client library for one kind of error have in common."""
+    return re.sub(r"\d+", "", text)[:_KIND_MAX]

@@ -58,15 +58,18 @@ def check_client_settings(experiment: Experiment, *, is_virtual: bool) -> None:
     """Raise one `BadValue` for all settings that the clients cannot use, with a line for each."""
     paths: list[KeyPath] = []
     lines: list[str] = []
+    only_problem = ""
     for kind in ("producers", "consumers"):
         for index, plan in enumerate(getattr(experiment, kind)):
             if problems := _find_problems(plan, experiment.cluster):
                 paths.append((kind, index, "config", next(iter(problems))))
+                texts = [_describe(plan, name, error) for name, error in problems.items()]
+                only_problem = f"in the config of {plan.name}, {texts[0]}"
                 lines.append(f"{'In' if lines else 'in'} the config of {plan.name}:")
-                lines += [f"  - {_describe(plan, name, error)}" for name, error in problems.items()]
+                lines += [f"  - {text}" for text in texts]
                 lines += [f"  {each}" for each in _describe_other_clients(plan, problems, is_virtual)]
     if len(lines) == 2:  # a single setting needs no list
-        lines = [f"{lines[0].removesuffix(':')}, {lines[1].removeprefix('  - ')}"]
+        lines = [only_problem]
     if lines:
         raise BadValue(paths[0], lines[0], lines[1:])
 

@@ -1,6 +1,5 @@
 """Condenses the runs of each row into the one entry that the terminal and the report show. Pure."""
 
-import re
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
@@ -97,14 +96,16 @@ def _harm(run: ExperimentRow) -> tuple[float, ...]:
 
 
 def _notes_of_other_runs(shown: ExperimentRow, runs: Sequence[ExperimentRow]) -> Iterator[str]:
-    """Yield the notes that differ in more than their numbers from those so far."""
-
-    def without_numbers(note: str) -> str:
-        return re.sub(r"\d[\d.,]*", "", note)
-
-    seen = set(map(without_numbers, shown.notes))
+    """Yield the notes about other subjects than those so far."""
+    seen = set(_notes_by_subject(shown))
     for run in runs:
-        for note in run.notes:
-            if without_numbers(note) not in seen:
-                seen.add(without_numbers(note))
+        for subject, note in _notes_by_subject(run).items():
+            if subject not in seen:
+                seen.add(subject)
                 yield f"Run {run.run}: {note}"
+
+
+def _notes_by_subject(run: ExperimentRow) -> dict[str, str]:
+    """A note without numbers of its run is its own subject."""
+    subjects = {each.text: each.subject for each in run.explanations}
+    return {subjects.get(note) or note: note for note in run.notes}

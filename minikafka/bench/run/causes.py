@@ -10,6 +10,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, Literal, NamedTuple
 
+from minikafka.advice import cures
+from minikafka.advice.cure import Cure
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
     acks_of,
@@ -20,6 +22,7 @@ from minikafka.bench.clients.client_configs import (
 )
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import OutcomeCause, RoleChange
+from minikafka.bench.run.cure_sentences import write_cures
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.fidelity import rules_of
 from minikafka.bench.run.ledger import Ledger, SkippedRange, StreamKey
@@ -36,56 +39,71 @@ _POLL_DELAY_S = 3.0
 LOSSES = {
     "unconfirmed": "the producer did not wait for any broker",
     "failover": "the leader changed before its successor had copied them",
-    "unclean": "a replica that was not in sync became leader",
+    "stale_leader": "a replica that was not in sync became leader",
     "unflushed": "a replica led again after it had lost data that it had not flushed",
 }
-_RETRIES = {
-    "duplicated": "the client sent a batch again that a broker had already stored",
-    "reordered": "a later batch overtook one that was retried or delayed",
-}
-SKIPS = {
-    "retention": ("retention deleted them first", "Keep records for longer than the group can lag."),
-    "latest": ("the group had no valid offset, and auto.offset.reset is latest", "Set auto.offset.reset=earliest."),
-    "auto-commit": (
-        "the client had committed them automatically before its member was killed",
-        'Commit after the work, for example with commit = "each".',
-    ),
-    "truncation": ("the log was truncated, and they got offsets that the group had passed", ""),
-}
-_IDEMPOTENT_WORK = "Make the processing idempotent; more frequent commits only reduce the repeats."
-_REPEATS = {
-    "copy": ("the log has them twice", ""),
-    "crash": ("a member was killed before it had committed them", _IDEMPOTENT_WORK),
-    "stop": ("a member shut down without a successful commit", _IDEMPOTENT_WORK),
-    "pause": ("a paused member lost its partitions before it had committed them", _IDEMPOTENT_WORK),
-    "rebalance": ("their partition was revoked before they were committed", _IDEMPOTENT_WORK),
-    "cut-off": (
-        "a member that could not reach its coordinator lost its partitions before it had committed them",
-        "Make the processing idempotent.",
-    ),
-    "former-owner": (
-        "a member went on after it had lost their partition, so both it and its successor processed them",
-        "Make the processing idempotent.",
-    ),
-    "rewind": ("their results could not be written, so the member read them again", ""),
-    "truncation": ("the log was truncated, and the group read it again from an earlier offset", ""),
-    "lost-commit": ("the brokers lost the group's committed offsets", ""),
-    "expired": (
-        "the group's committed offsets expired while it had no member",
-        "Raise offsets.retention.minutes above the longest downtime of the group.",
-    ),
-    "overdue": (
-        "a batch took longer than max.poll.interval.ms, so its member lost its partitions",
-        "Lower max.poll.records, or raise max.poll.interval.ms.",
-    ),
-}
+_RETRIES = frozendict(
+    duplicated=("unacknowledged", "the client sent a batch again that a broker had already stored"),
+    reordered=("overtaken", "a later batch overtook one that was retried or delayed"),
+)
+"""The kind and the reason of each outcome of a retry."""
+
+
+class Event(NamedTuple):
+    """An event that makes a group skip or repeat records.
+
+    Attributes:
+        reason: a clause that can follow "because".
+    """
+
+    reason: str
+    cure: Cure | None = None
+
+
+SKIPS = frozendict[str, Event](
+    {
+        "retention": Event("retention deleted them first", cures.LONGER_RETENTION),
+        "latest": Event("the group had no valid offset, and auto.offset.reset is latest", cures.EARLIEST),
+        "auto-commit": Event(
+            "the client had committed them automatically before its member was killed", cures.COMMIT_EACH
+        ),
+        "truncation": Event("the log was truncated, and they got offsets that the group had passed"),
+    }
+)
+_REPEATS = frozendict[str, Event](
+    {
+        # These five have the names of `advice/reasons.py`.
+        "killed": Event("a member was killed before it had committed them", cures.IDEMPOTENT_NOT_FREQUENT),
+        "uncommitted": Event("a member shut down without a successful commit", cures.IDEMPOTENT_NOT_FREQUENT),
+        "silent": Event(
+            "a paused member lost its partitions before it had committed them", cures.IDEMPOTENT_NOT_FREQUENT
+        ),
+        "unreachable": Event(
+            "a member that could not reach its coordinator lost its partitions before it had committed them",
+            cures.IDEMPOTENT_PROCESSING,
+        ),
+        "slow": Event(
+            "a batch took longer than max.poll.interval.ms, so its member lost its partitions", cures.SMALLER_BATCHES
+        ),
+        "copy": Event("the log has them twice"),
+        "rebalance": Event("their partition was revoked before they were committed", cures.IDEMPOTENT_NOT_FREQUENT),
+        "former-owner": Event(
+            "a member went on after it had lost their partition, so both it and its successor processed them",
+            cures.IDEMPOTENT_PROCESSING,
+        ),
+        "rewind": Event("their results could not be written, so the member read them again"),
+        "truncation": Event("the log was truncated, and the group read it again from an earlier offset"),
+        "lost-commit": Event("the brokers lost the group's committed offsets"),
+        "expired": Event("the group's committed offsets expired while it had no member", cures.LONGER_OFFSET_RETENTION),
+    }
+)
 
 
 class LeaderChange(NamedTuple):
     """A change of a partition's leader that can lose records.
 
     Attributes:
-        kind: "unclean" or "unflushed" can lose committed records, "failover" only others.
+        kind: "stale_leader" or "unflushed" can lose committed records, "failover" only others.
         noticed_s: the time by which the former leader can no longer have accepted records.
         dropped_s: when the new leader lost its unflushed data, for "unflushed".
     """
@@ -204,7 +222,7 @@ class Observations:
                 noticed_s = self._latest_end_of_leadership(partition, leader, new.at_s)
                 if self._allows_unclean_election(partition) and new.leader not in complete:
                     text += f", although only {_format_brokers(complete)} had all records."
-                    yield LeaderChange(new.at_s, new.leader_epoch, "unclean", text, noticed_s)
+                    yield LeaderChange(new.at_s, new.leader_epoch, "stale_leader", text, noticed_s)
                 elif (at_s := dropped.get(new.leader, -1.0)) >= 0:
                     text += f", after it had lost its unflushed data at {at_s:.1f} s."
                     yield LeaderChange(new.at_s, new.leader_epoch, "unflushed", text, noticed_s, at_s)
@@ -273,7 +291,7 @@ class Observations:
         settings: dict[str, Any] = {} if acks == -1 else {"acks": "all"}
         if self.may_have_lost_committed_records(partition):
             if self._has_unclean_request(partition):
-                return "Wait for a replica that has all records, instead of requesting an unclean election.", {}
+                return write_cures(cures.AWAIT_COMPLETE_REPLICA), {}
             settings |= {UNCLEAN: "false"} if self._has_unclean_config(partition) else {}
             replicas = {*role.isr for role in self._roles[partition]}
             crashes = [each for each in self.history.faults if replicas & {*each.effect.kills, *each.effect.wipes}]
@@ -281,16 +299,14 @@ class Observations:
             needed = 1 + len({*crash.span.brokers for crash in crashes})
             if any(crash.span.drops_data for crash in crashes):
                 if needed > self._replica_count(partition):
-                    cure = "Every replica crashed. Keep more replicas than can fail together."
-                    if not any(crash.effect.wipes for crash in crashes):
-                        cure += " With flush.messages=1, a replica keeps its records through a power loss."
-                    return cure, {}
+                    is_wiped = any(crash.effect.wipes for crash in crashes)
+                    advice = write_cures(cures.MORE_REPLICAS, None if is_wiped else cures.FLUSH_EACH_RECORD)
+                    return f"Every replica crashed. {advice}", {}
                 if not self._has_elr:
                     return "", {}
                 lowest = min(map(int, self._config_history(partition.topic, MIN_ISR, "1")))
                 settings |= {MIN_ISR: needed} if needed > lowest else {}
-        names = format_list(f"{name}={value}" for name, value in settings.items())
-        return f"Set {names}." if settings else "", settings
+        return write_cures(cures.set_configs(settings)) if settings else "", settings
 
     def explain_duplicates_or_reordering(
         self, outcome: Literal["duplicated", "reordered"], producer: int
@@ -299,7 +315,7 @@ class Observations:
         plan = self._experiment.producers[producer]
         if outcome == "reordered" and any(plan.name in each.effect.exits for each in self.history.faults):
             evidence = "Idempotence cannot order the batches of a producer that was restarted."
-            return OutcomeCause(outcome, "retry", _RETRIES[outcome], evidence)
+            return OutcomeCause(outcome, *_RETRIES[outcome], evidence)
         if is_idempotent(plan):
             is_explained = outcome == "duplicated" and all(
                 log.resent_in_new_epoch[producer] == log.duplicated[producer]
@@ -310,11 +326,11 @@ class Observations:
             return self._explain_new_epoch(producer) if is_explained else unknown
         lacks_acks = acks_of(plan) != -1
         settings: dict[str, Any] = {"enable.idempotence": "true"} | ({"acks": "all"} if lacks_acks else {})
-        cure = f"Set enable.idempotence=true{', which needs acks=all' if lacks_acks else ''}."
+        cure = write_cures(cures.enable_idempotence(lacks_acks=lacks_acks))
         if outcome == "duplicated" and producer in self._ledger.expired_s:  # idempotence alone would not help
             advice, timeout = self._suggest_delivery_timeout(producer)
             cure, settings = f"{cure} {advice}", settings | timeout
-        return OutcomeCause(outcome, "retry", _RETRIES[outcome], "", cure, settings)
+        return OutcomeCause(outcome, *_RETRIES[outcome], "", cure, settings)
 
     def _explain_new_epoch(self, producer: int) -> OutcomeCause:
         """Return why an idempotent producer has sent records again under a new epoch (KIP-360)."""
@@ -331,7 +347,7 @@ class Observations:
         name = "message.timeout.ms" if client_setting_value(plan, "message.timeout.ms") else _DELIVERY_TIMEOUT
         pause_s = max(stream.longest_pause_s for stream in self._ledger.streams_of(producer))
         timeout_ms = 60_000 * max(2, math.ceil(2 * pause_s / 60))
-        return f"Raise {name} above the longest pause of writes, for example to {timeout_ms}.", {name: timeout_ms}
+        return write_cures(cures.raise_delivery_timeout(name, timeout_ms)), {name: timeout_ms}
 
     def explain_skipped_records(self, group: str, key: StreamKey, skipped: NumberRanges) -> Iterator[OutcomeCause]:
         """Yield why a group has passed some records of a stream without processing them."""
@@ -404,18 +420,25 @@ class Observations:
         evidence = "" if fault is None else f"At {fault.span.at_s:.1f} s, {fault.text}."
         if rewind.reason == "former-owner":
             return rewind.reason, evidence
-        return ("cut-off", evidence) if cut else ("rebalance", "")
+        return ("unreachable", evidence) if cut else ("rebalance", "")
 
 
 def _single_cause_or_unknown(
-    outcome: Literal["skipped", "repeated"], group: str, kinds: Mapping[str, tuple[str, str]], records: int
+    outcome: Literal["skipped", "repeated"], group: str, kinds: Mapping[str, Event], records: int
 ) -> OutcomeCause:
     """Return the only possible cause, given with its reason and cure, or else "unknown"."""
     if len(kinds) == 1:
         ((kind, (reason, cure)),) = kinds.items()
-        return OutcomeCause(outcome, kind, reason, "", cure, group=group, records=records)
+        return OutcomeCause(outcome, kind, reason, "", write_cures(cure), group=group, records=records)
     reasons = "; or ".join(reason for reason, _ in kinds.values())
     return OutcomeCause(outcome, "unknown", evidence=reasons and f"Either {reasons}.", group=group, records=records)
+
+
+def without_contained_cures(causes: Sequence[OutcomeCause]) -> list[OutcomeCause]:
+    """Return the causes whose cure is not a part of another one's."""
+    own = [_REPEATS[each.kind].cure if each.of == "repeated" and each.kind in _REPEATS else None for each in causes]
+    parts = [*cure.parts for cure in own if cure is not None]
+    return [each for each, cure in zip(causes, own, strict=True) if cure not in parts]
 
 
 def _format_brokers(ids: set[int]) -> str:

@@ -8,11 +8,14 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from minikafka.advice import cures
+from minikafka.advice.cure import Setting
 from minikafka.bench.clients.events import OTHERS, parse_producer_and_record_number
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import OutcomeCause
 from minikafka.bench.run.admin_requests import INITIAL_VALUE
 from minikafka.bench.run.command_losses import CommandCount, CommandLosses
+from minikafka.bench.run.cure_sentences import spell_for_any_command, write_cures
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.broker.clients.refusals import Overtaking, content_of
 from minikafka.broker.clients.write import Write
@@ -31,12 +34,10 @@ _RESENT = {
     "unacknowledged": "a command sent a write again that was stored, but not acknowledged",
     "slow-response": "a command sent a write again whose response was slow",
 }
-_LEAVE_RETRIES = "If the program sends a record again after a timeout or an error, leave the retries to the client."
 _OVERTAKEN = "a broker refused a batch of a command, and later ones were stored before its retry"
 _MUST_DIFFER = (
     "The program's records must differ in their key or value. If they already do, the program has sent these twice."
 )
-_AWAIT = "Wait for the result of each send before the next."
 
 
 class _Resending(NamedTuple):
@@ -208,26 +209,25 @@ def _has_arrived_late(overtaking: Overtaking, copies: Iterable[Record], writes: 
 
 def _cause_of_copies(resending: _Resending, records: int) -> OutcomeCause:
     """The brokers do not know the library, so the cure has the spelling of each."""
-    evidence, cures = [], []
+    evidence, advice = [], []
     settings: dict[str, Any] = {}
     if resending.is_idempotent:
         evidence.append("The producer was idempotent.")
     else:
         settings = {"enable.idempotence": "true"} | ({} if resending.has_acks_all else {"acks": "all"})
-        needs = "" if resending.has_acks_all else ", which needs acks=all"
-        cures.append(f"Set enable.idempotence=true (idempotent: true in kafkajs){needs}.")
+        spelling = spell_for_any_command(Setting.IDEMPOTENCE)
+        advice.append(cures.enable_idempotence(spelling, lacks_acks=not resending.has_acks_all))
     if resending.has_moved:
         evidence.append("The copies have no key and went to another partition, which idempotence does not cover.")
-        cures.append("Give each record a key, so that its retry goes to the same partition.")
-    cure = " ".join([*cures, _LEAVE_RETRIES])
+        advice.append(cures.KEYED_RECORDS)
+    cure = write_cures(*advice, cures.LEAVE_RETRIES)
     trouble = resending.trouble
     return OutcomeCause("duplicated", trouble, _RESENT[trouble], " ".join(evidence), cure, settings, records=records)
 
 
 def _cause_of_overtaking(overtaking: Overtaking) -> OutcomeCause:
     event = overtaking.event
-    cure = _AWAIT
-    if not overtaking.write.is_idempotent:
-        cure += " In Java or librdkafka, enable.idempotence=true is enough."
+    alternative = None if overtaking.write.is_idempotent else cures.IDEMPOTENCE_IN_SOME_CLIENTS
+    cure = write_cures(cures.AWAIT_EACH_SEND, alternative)
     evidence = f"The leader of {overtaking.partition} answered {event.error}."
     return OutcomeCause("reordered", "overtaken", _OVERTAKEN, evidence, cure, records=event.count)

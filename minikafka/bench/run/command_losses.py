@@ -20,9 +20,6 @@ from minikafka.cluster.losses.lost_batches import Loss, LostBatch
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.versions import ApiKey
 
-_KINDS = {"stale_leader": "unclean"}
-"""The kinds of causes for which an experiment has another name than the cluster."""
-
 
 class CommandCount(NamedTuple):
     """The records of commands that certainly had one outcome, such as a loss.
@@ -138,9 +135,9 @@ class CommandLosses:
 
 def _cause_of(loss: Loss, records: int) -> OutcomeCause:
     event = loss.event
-    kind = _KINDS.get(event.reason, event.reason)
+    kind = event.reason
     reason = LOSSES.get(kind, event.cause())
     evidence = f"In {loss.partition}, {event.cause()}." if kind in LOSSES else ""
     cure = f"Set {event.setting}." if event.setting else ""
-    settings = dict(re.findall(r"([\w.]+)=(\w+)", cure))
+    settings = dict(re.findall(r"([\w.]+)=(\w+)", event.setting or ""))
     return OutcomeCause("lost", kind, reason, evidence, cure, settings, records=records)

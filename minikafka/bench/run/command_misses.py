@@ -2,16 +2,17 @@
 
 from collections.abc import Iterable
 
+from minikafka.advice.cure import Setting
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import ExperimentRow, OutcomeCause
 from minikafka.bench.run.causes import SKIPS
+from minikafka.bench.run.cure_sentences import spell_for_any_command, write_cures
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.missed_range import MissedRange
 from minikafka.cluster.waits.group_misses import find_misses
 
-_KINDS = dict.fromkeys(("new-partition", "expired", "out-of-range"), "latest")
-"""The reasons that an experiment does not tell apart, because they have the same cure."""
-_FROM_BEGINNING = "Set auto.offset.reset=earliest (fromBeginning: true in kafkajs)."
+_AT_THE_END = ("latest", "new-partition", "expired", "out-of-range")
+"""The reasons for which a group begins at the end of a partition."""
 
 
 def add_misses_of_commands(row: ExperimentRow, experiment: Experiment, brokers: Brokers) -> None:
@@ -27,11 +28,11 @@ def add_misses_of_commands(row: ExperimentRow, experiment: Experiment, brokers: 
         figures.skipped = _count(unsent)
         figures.unknown = _count((*misses.certain, *misses.uncertain)) - figures.skipped
         for missed in unsent:
-            kind = _KINDS.get(missed.reason, missed.reason)
-            _, cure = SKIPS.get(kind, ("", ""))
-            cure = _FROM_BEGINNING if kind == "latest" else cure
+            cure = write_cures(SKIPS[missed.reason].cure) if missed.reason in SKIPS else ""
+            if missed.reason in _AT_THE_END:
+                cure = f"Set {spell_for_any_command(Setting.EARLIEST)}."
             row.causes.append(
-                OutcomeCause("skipped", kind, missed.cause, "", cure, group=name, records=_count([missed]))
+                OutcomeCause("skipped", missed.reason, missed.cause, "", cure, group=name, records=_count([missed]))
             )
         if uncertainty := misses.describe_uncertainty():
             row.notes.append(f"Some records of group {name} are unknown: {uncertainty}.")

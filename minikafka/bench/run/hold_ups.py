@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.connectivity import Connectivity, InjectedFault
+from minikafka.bench.run.hold_up_kinds import HoldUp, HoldUpKind, Role
 from minikafka.core.base.ids import TopicPartition
 
 _ROUND_TRIPS_MAX = 12
@@ -26,7 +27,6 @@ class Route(NamedTuple):
     Attributes:
         client: its id; None if the run cannot tell which client has paused.
         role: what the partition's leader is to the client.
-        introduction: stands before the clause that describes the partition's state.
         needs_isr: False if the client does not wait for replication.
         idle_s: the usual time between two requests of the client to that leader.
         load_bytes: all that the topic had got by the end of the pause.
@@ -34,16 +34,19 @@ class Route(NamedTuple):
 
     client: str | None
     partition: TopicPartition
-    role: str = "the leader"
-    introduction: str = ""
+    role: Role = "leader"
     needs_isr: bool = True
     is_read: bool = False
     idle_s: float = 0.0
     load_bytes: float = 0.0
 
+    def held_up(self, kind: HoldUpKind, broker: int = -1, *causes: str) -> HoldUp:
+        """Return a state of this route."""
+        return HoldUp(kind, self.client, self.partition, self.role, broker, causes)
+
 
 class RouteStates:
-    """The states of routes during one pause. Each method returns a clause, or None if its state did not hold."""
+    """The states of routes during one pause. Each method returns None if its state did not hold."""
 
     def __init__(self, availability: Availability, from_s: float, to_s: float) -> None:
         self._availability = availability
@@ -51,27 +54,30 @@ class RouteStates:
         self._from_s = from_s
         self._to_s = to_s
 
-    def blocked(self, route: Route, at_s: float) -> str | None:
+    def blocked(self, route: Route, at_s: float) -> HoldUp | None:
         """The partition could not serve, or the client could not reach it."""
         availability = self._availability
         if state := availability.explain_missing_leader(route.partition, at_s):
-            return route.introduction + state
+            return route.held_up("unavailable", -1, state)
         leader = self._leader_at(route, at_s)
         if route.client and (cut := self._history.at(at_s).fault_cutting_link(route.client, leader)):
-            return f"{route.client} could not reach {route.role}, broker {leader} ({cut.text})"
+            return route.held_up("unreachable", leader, cut.text)
         if route.needs_isr:
             state = availability.explain_missing_replication(route.partition, at_s, is_read=route.is_read)
-        return state and route.introduction + state
+        return route.held_up("unavailable", -1, state) if state else None
 
-    def replaced_leader(self, route: Route, at_s: float) -> str | None:
+    def replaced_leader(self, route: Route, at_s: float) -> HoldUp | None:
         """A former leader had not learned of its successor, so the client had no reason to leave it."""
         for broker, from_s, to_s in self._availability.replaced_leaders(route.partition):
             if from_s <= at_s < to_s:
-                requests = "requests" if route.introduction else "fetches" if route.is_read else "writes"
-                return f"broker {broker} had been replaced as {route.role}, but still accepted {requests}"
+                is_own = route.role == "leader"
+                kind: HoldUpKind = (
+                    ("stale-fetches" if route.is_read else "stale-writes") if is_own else "stale-requests"
+                )
+                return route.held_up(kind, broker)
         return None
 
-    def slow(self, route: Route, at_s: float) -> str | None:
+    def slow(self, route: Route, at_s: float) -> HoldUp | None:
         """A link on the route was slow enough to cause a pause of this length."""
         # Data that entered a link before its repair keeps its delay.
         for when_s in (at_s, self._from_s):
@@ -82,9 +88,7 @@ class RouteStates:
                 is_full = link.bandwidth is not None and link.bandwidth * length_s <= 2 * route.load_bytes
                 is_in_transit = at_s < (fault.ended_s or math.inf) + round_trip_s
                 if (is_full or length_s <= _ROUND_TRIPS_MAX * round_trip_s) and (is_in_transit or is_full):
-                    waiting = f"{one} reached {route.role}, broker {other}," if isinstance(one, str) else ""
-                    waiting = waiting or f"{route.introduction}the leader waited for broker {other}"
-                    return f"{waiting} over a slow link ({fault.text})"
+                    return route.held_up("slow-link" if isinstance(one, str) else "slow-follower", other, fault.text)
         return None
 
     def slow_links(self, route: Route, at_s: float) -> Iterator[tuple[int | str, int, InjectedFault]]:
@@ -95,16 +99,15 @@ class RouteStates:
             if fault and (fault.effect.delay_s or fault.effect.bandwidth or fault.effect.loss):
                 yield one, other, fault
 
-    def silent_former_leader(self, route: Route, at_s: float) -> str | None:
+    def silent_former_leader(self, route: Route, at_s: float) -> HoldUp | None:
         """The client had not left a replaced leader that neither answered nor closed its connections."""
         for former, elected_s in self._former_leaders(route, at_s):
             fault = None if route.client is None else self._history.at(elected_s).fault_silencing(former, route.client)
             if fault and (at_s < (fault.ended_s or math.inf) + _RECONNECT_S or self._is_recovering(fault, at_s)):
-                reason = f"its requests to broker {former} had to time out first ({fault.text})"
-                return f"{self._not_switched(route, at_s)}, because {reason}"
+                return route.held_up("silent-leader", self._leader_at(route, at_s), fault.text)._replace(other=former)
         return None
 
-    def dead_connection(self, route: Route, at_s: float) -> str | None:
+    def dead_connection(self, route: Route, at_s: float) -> HoldUp | None:
         """The client's connection had been ended or dropped, or it could not open a new one."""
         if route.client is None:
             return None
@@ -115,30 +118,29 @@ class RouteStates:
             is_recent = self._from_s - route.idle_s - _NOTICE_S <= each.span.at_s <= at_s
             if effect.ends_connection(route.client, leader):
                 if is_recent and effect.is_silent:
-                    return f"{route.client} waited on a dead connection until its timeout ({each.text})"
+                    return route.held_up("dead-connection", leader, each.text)
                 if is_recent and self._to_s - self._from_s < _RECONNECT_S:
-                    return f"{route.client} had to connect again ({each.text})"
+                    return route.held_up("reconnecting", leader, each.text)
             was_idle = each.span.at_s <= at_s and self._from_s - route.idle_s <= (each.ended_s or math.inf)
             if effect.drops_idle_after_s is not None and effect.drops_idle_after_s <= route.idle_s and was_idle:
-                return f"{route.client} waited on a dead connection until its timeout ({each.text})"
-        if door := self._history.at(at_s).fault_refusing_new_connections(leader):
-            return f"{route.client} could not open a connection to {route.role}, broker {leader} ({door.text})"
+                return route.held_up("dead-connection", leader, each.text)
+        if refusal := self._history.at(at_s).fault_refusing_new_connections(leader):
+            return route.held_up("refused", leader, refusal.text)
         return None
 
-    def recovering(self, route: Route, at_s: float) -> str | None:
+    def recovering(self, route: Route, at_s: float) -> HoldUp | None:
         """A cut on the route had just been repaired."""
         links = Connectivity(self._history.recovering_cuts(at_s))
         leader = self._leader_at(route, at_s)
-        unrecovered = "had been repaired, but their connection had not recovered yet"
         own = route.client and (
             links.fault_cutting_link(route.client, leader) or links.fault_refusing_new_connections(leader)
         )
         if own and self._from_s - route.idle_s < (own.ended_s or 0.0):  # otherwise the link had worked since
-            return f"the link between {route.client} and broker {leader} {unrecovered}"
+            return route.held_up("recovering-link", leader)
         for follower in self._awaited_followers(route, at_s) if route.needs_isr else ():
             cut = links.fault_cutting_link(leader, follower)
             if cut and not self._has_recovered(route, follower, cut.ended_s or 0.0, at_s):
-                return f"{route.introduction}the link between broker {leader} and broker {follower} {unrecovered}"
+                return route.held_up("recovering-follower", leader)._replace(other=follower)
         return None
 
     def _has_recovered(self, route: Route, follower: int, repaired_s: float, at_s: float) -> bool:
@@ -158,7 +160,7 @@ class RouteStates:
         changes = pairwise(self._availability.observations.roles_of(route.partition))
         return any(from_s < new.at_s <= to_s and broker in set(new.isr) - set(old.isr) for old, new in changes)
 
-    def new_leader(self, route: Route, at_s: float) -> str | None:
+    def new_leader(self, route: Route, at_s: float) -> HoldUp | None:
         """The partition had a new leader, and the client was still looking for it."""
         if route.client is None:
             return None
@@ -168,17 +170,10 @@ class RouteStates:
         silent = [links.fault_silencing(broker, route.client) for broker in self._availability.brokers]
         for _, elected_s in self._former_leaders(route, at_s):
             misleading = [*(each for each in frozen if each.span.at_s < elected_s), *filter(None, silent)]
-            if misleading:
-                return (
-                    f"{self._not_switched(route, at_s)} ({'; '.join(dict.fromkeys(each.text for each in misleading))})"
-                )
-            if self._to_s - elected_s < _BACKOFF_MAX_S:
-                return self._not_switched(route, at_s)
+            if misleading or self._to_s - elected_s < _BACKOFF_MAX_S:
+                causes = dict.fromkeys(each.text for each in misleading)
+                return route.held_up("not-switched", self._leader_at(route, at_s), *causes)
         return None
-
-    def _not_switched(self, route: Route, at_s: float) -> str:
-        role = route.role.replace("the ", "the new ", 1)
-        return f"{route.client} had not switched to {role}, broker {self._leader_at(route, at_s)}"
 
     def _is_recovering(self, cut: InjectedFault, at_s: float) -> bool:
         return cut in self._history.recovering_cuts(at_s)

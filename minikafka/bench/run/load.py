@@ -23,10 +23,12 @@ from minikafka.bench.clients.events import (
     Revoked,
     Rewound,
     SentRun,
+    error_kind,
 )
 from minikafka.bench.clients.handles import BenchProcess, ClientHandle, LibraryProcess, SimulatedClient
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, Experiment, ExperimentFailed, ProducerPlan
 from minikafka.bench.fault_kinds import targets_client
+from minikafka.bench.results import Explanation, measured_note
 from minikafka.bench.run.client_delays import ClientDelays
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster
@@ -92,7 +94,7 @@ class Load:
         self._environment = environment
         self._monitor = monitor
         self._ledger = ledger
-        self.notes: dict[str, str] = {}
+        self.notes: dict[str, Explanation] = {}
         self.end_s = experiment.seconds or math.inf
         self._has_begun = False
         self._fatal: str | None = None
@@ -109,7 +111,7 @@ class Load:
             await self.start_client(client.name)
         if not await self.wait_until(lambda: all(client.is_ready for client in own), TIMEOUT_S):
             late = next(client.name for client in own if not client.is_ready)
-            reason = f"; {self.notes[late]}" if late in self.notes else ""
+            reason = f"; {self.notes[late].text}" if late in self.notes else ""
             raise ExperimentFailed(f"{late} did not connect within {TIMEOUT_S:g} s{reason}")
         await self.wait_until(lambda: all(map(self._is_group_fully_assigned, self._ledger.groups)), _END_S)
 
@@ -159,7 +161,7 @@ class Load:
                 text = f"{client.name} ended with {failure}"
                 if not plan.command:
                     raise ExperimentFailed(text)
-                self.notes.setdefault(client.name, f"At {now_s:.1f} s, {text}.")
+                self.notes.setdefault(client.name, measured_note(f"At {now_s:.1f} s, {text}.", text))
         if self._fatal is not None:
             raise ExperimentFailed(self._fatal)
 
@@ -206,11 +208,11 @@ class Load:
             return
         if client.handle is None:
             raise ExperimentFailed(f"{fault.name} is impossible: {name} is not running")
-        reason = "pause"
+        reason = "silent"
         if effect.exits:
             if effect.is_orderly:
                 await self._stop_clients_gracefully([client])
-            reason = "crash" if client.is_running else "stop"
+            reason = "killed" if client.is_running else "uncommitted"
             await self._kill_client(client)
         else:
             client.handle.set_paused(effect.is_frozen)
@@ -314,7 +316,8 @@ class Load:
                 self._fatal = f"{client.name} cannot start: {failure.text}"
         text = f"{client.name} {'ended with' if failure.is_fatal else 'reported'}: {failure.text}"
         if len(self.notes) < _NOTES_MAX or client.name not in self.notes:
-            self.notes.setdefault(text if self.notes.get(client.name, text) != text else client.name, text)
+            note = measured_note(text, f"{client.name} {error_kind(failure.text)}")
+            self.notes.setdefault(text if self.notes.get(client.name, note) != note else client.name, note)
 
     def _on_consumer_event(self, client: LoadClient, plan: ConsumerPlan, event: ClientEvent) -> None:
         account = self._ledger.groups[plan.group]
@@ -328,7 +331,7 @@ class Load:
         elif isinstance(event, Overdue):
             account.owners.overdue.add(client.name)
             text = f"A batch of {client.name} took longer than max.poll.interval.ms."
-            self.notes.setdefault(f"overdue {plan.group}", text)
+            self.notes.setdefault(f"overdue {plan.group}", measured_note(text, f"slow {plan.group}"))
         elif isinstance(event, Rewound):
             account.owners.release_partitions(client.name, "rewind", now_s)
         elif isinstance(event, ClientReady | Revoked):
@@ -344,6 +347,6 @@ class Load:
                 client.partitions -= set(event.partitions)
                 if in_load or now_s >= self.end_s or not self._has_begun:  # not at its `stop`
                     # `_ask_client_to_end` leaves a client that is not ready.
-                    why = "rebalance" if client.is_ready else "stop"
+                    why = "rebalance" if client.is_ready else "uncommitted"
                     account.owners.release_partitions(client.name, why, at_s, partitions)
                 account.revoked.update(partitions if in_load else ())

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable
 from enum import IntEnum
 from typing import NamedTuple
 
+from minikafka.bench.run.hold_up_kinds import HoldUp
 from minikafka.core.base.ids import TopicPartition
 
 
@@ -21,11 +22,11 @@ class Obstacle(NamedTuple):
     """A state that may hold during some time.
 
     Attributes:
-        describe: returns a clause for a time, or None if the state did not hold then.
+        describe: returns the state at a time, or a clause for it; None if the state did not hold then.
         partition: the partition whose changes can change that clause.
     """
 
-    describe: Callable[[float], str | None]
+    describe: Callable[[float], HoldUp | str | None]
     rank: Rank = Rank.BLOCKS
     from_s: float = 0.0
     to_s: float = math.inf

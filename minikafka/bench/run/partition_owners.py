@@ -42,7 +42,7 @@ _UNKNOWN = Rewind("unknown")
 class PartitionOwners:
     """Which member of a group works on each partition, and why none did at times.
 
-    A reason is "crash", "stop", "pause", "rewind", "overdue", "expired" or "rebalance". It is "evicted" if
+    A reason is "killed", "uncommitted", "silent", "rewind", "slow", "expired" or "rebalance". It is "evicted" if
     another member got a partition before its owner had noticed the rebalance.
 
     Attributes:
@@ -81,7 +81,7 @@ class PartitionOwners:
         self, member: str, reason: str, at_s: float, partitions: Iterable[TopicPartition] | None = None
     ) -> None:
         """Store that a member has stopped work on some of its partitions, or on all."""
-        reason = "overdue" if reason in ("rebalance", "evicted") and member in self.overdue else reason
+        reason = "slow" if reason in ("rebalance", "evicted") and member in self.overdue else reason
         for partition in self._owners if partitions is None else partitions:
             if self._owners.get(partition) == member:
                 since_s, first_reason = self._idle.setdefault(partition, (at_s, reason))
@@ -138,7 +138,7 @@ class PartitionOwners:
             # A member that keeps a partition finishes its batch before it returns to the committed offset.
             last, position_then = self._last_handovers.pop(partition, (_UNKNOWN, 0))
             handover = last if run.offset <= position_then and last.reason == "rebalance" else _UNKNOWN
-        if handover is not None and (run.offset < position or handover.reason in ("pause", "overdue", "evicted")):
+        if handover is not None and (run.offset < position or handover.reason in ("silent", "slow", "evicted")):
             self._rewinds[partition] = handover
         self._positions[partition] = run.position
         return self._rewinds.get(partition, _UNKNOWN)
@@ -146,7 +146,7 @@ class PartitionOwners:
     def resume_member(self, member: str, at_s: float) -> None:
         """Let a paused member go on with the partitions that no other member has taken."""
         for partition, (_, reason) in list(self._idle.items()):
-            if (self._owners[partition], reason) == (member, "pause"):
+            if (self._owners[partition], reason) == (member, "silent"):
                 self._end_partition_idle_period(partition, at_s)
 
     def end_idle_periods(self, end_s: float) -> None:

@@ -30,6 +30,7 @@ from minikafka.bench.run.client_obstacles import (
     quotas,
 )
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey, coordinator_keys_of
+from minikafka.bench.run.hold_up_kinds import HoldUp, Role
 from minikafka.bench.run.hold_ups import Route, RouteStates
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import LoadClient
@@ -37,9 +38,9 @@ from minikafka.bench.run.obstacles import Obstacle, Rank, during, lasting
 from minikafka.core.base.ids import TopicPartition
 
 _IDLE = {
-    "crash": "its member had been killed, and no other member had the partition yet",
-    "stop": "its member had shut down, and no other member had the partition yet",
-    "pause": "its member was paused",
+    "killed": "its member had been killed, and no other member had the partition yet",
+    "uncommitted": "its member had shut down, and no other member had the partition yet",
+    "silent": "its member was paused",
     "rewind": "its member joined the group again after a failed write",
 }
 _REBALANCING = "the group was rebalancing"
@@ -94,12 +95,12 @@ class PauseCauses:
         obstacles = sorted(during(stall.from_s, stall.to_s, candidates), key=lambda obstacle: obstacle.rank)
         phases: dict[_Phase, float] = defaultdict(float)
         times = self._state_change_times(stall, obstacles)
-        texts: list[str | None] = [None] * (len(times) - 1)
+        texts: list[HoldUp | str | None] = [None] * (len(times) - 1)
         for obstacle in obstacles:
             for index in range(bisect_left(times, obstacle.from_s), bisect_left(times, obstacle.to_s)):
                 texts[index] = texts[index] or obstacle.describe(times[index])
         for text, (from_s, to_s) in zip(texts, pairwise(times), strict=True):
-            phases[_Phase(text) if text else _Phase(faults=self._faults_in_effect(from_s))] += to_s - from_s
+            phases[_Phase(str(text)) if text else _Phase(faults=self._faults_in_effect(from_s))] += to_s - from_s
         least_s = min(_PHASE_SHARE_MIN * (stall.to_s - stall.from_s), _PHASE_MIN_S)
         return _describe_phases(stall, {phase: length_s for phase, length_s in phases.items() if length_s >= least_s})
 
@@ -185,10 +186,7 @@ class _Pause:
         if is_transactional(plan):
             for index, other in self._run.ledger.streams:
                 if index == client.index and other != partition:
-                    introduction = f"the transaction also needed {other}, where "
-                    yield from self._on_route(
-                        route._replace(partition=other, role=f"the leader of {other}", introduction=introduction)
-                    )
+                    yield from self._on_route(route._replace(partition=other, role="transaction-leader"))
             for key in coordinator_keys_of(client):
                 yield from self._coordinator(key, client.name, (plan.transaction_records or 1) / plan.rate)
         yield from full_queue(client, self._stall)
@@ -251,7 +249,7 @@ class _Pause:
                 if why not in _IDLE:
                     yield Obstacle(partial(self._describe_absent_member, key, members), Rank.BLOCKS, from_s, to_s)
                 text = _IDLE.get(why, _REBALANCING)
-                if why == "crash" and any(to_s - from_s >= _session_min_s(plan) for _, plan in members.values()):
+                if why == "killed" and any(to_s - from_s >= _session_min_s(plan) for _, plan in members.values()):
                     text += " (the coordinator waits for session.timeout.ms)"
                 yield lasting(text, from_s, to_s)
 
@@ -286,8 +284,7 @@ class _Pause:
             yield from self._on_route(
                 route._replace(
                     partition=results,
-                    role=f"the leader of {results}",
-                    introduction=f"its results needed {results}, where ",
+                    role="result-leader",
                     needs_isr=is_transactional(plan) or plan.client != "aiokafka",
                     is_read=False,
                 )
@@ -318,10 +315,8 @@ class _Pause:
 
     def _coordinator(self, key: CoordinatorKey, client: str | None, idle_s: float = 0.0) -> Iterator[Obstacle]:
         if partition := self._run.coordinators.get(key):
-            role = f"the {'group' if key.topic == OFFSETS_TOPIC else 'transaction'} coordinator"
-            yield from self._on_route(
-                Route(client, partition, role, f"{role} needed {partition}, where ", idle_s=idle_s)
-            )
+            role: Role = "group-coordinator" if key.topic == OFFSETS_TOPIC else "transaction-coordinator"
+            yield from self._on_route(Route(client, partition, role, idle_s=idle_s))
 
     def _open_transactions(self, write_stalls: Sequence[Stall]) -> Iterator[Obstacle]:
         """Yield the times in which a producer had records of an unfinished transaction."""

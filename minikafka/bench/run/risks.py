@@ -108,8 +108,8 @@ def _describe(risk: str, harm: str, exposures: list[_Exposure], cluster: Cluster
     text = f"{risk} when {first.event} at {first.at_s:.1f} s: {harm}."
     if first.is_slow or cluster.bootstrap_servers is not None:
         text += " This run saw no such record, but one with a higher rate or another timing may."
-        return Explanation("note", text, f"{risk}, which a higher rate or another timing may show.")
+        return Explanation("note", text, f"{risk}, which a higher rate or another timing may show.", subject=risk)
     needs = "remove processes = true and add" if cluster.processes else "add"
     fault = f'{{ at = 0, do = "set_link", {first.link}, latency = {_LAG_S} }}'
     text += f" The links of this run are too fast to show that. For a realistic lag, {needs} the fault {fault}."
-    return Explanation("note", text, f"{risk}, but the links of this run are too fast to show that.")
+    return Explanation("note", text, f"{risk}, but the links of this run are too fast to show that.", subject=risk)

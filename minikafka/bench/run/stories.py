@@ -13,9 +13,17 @@ from minikafka.bench.clients.client_configs import acks_of, client_setting_value
 from minikafka.bench.clients.events import AckedRun
 from minikafka.bench.clients.producing import LATE_S
 from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
-from minikafka.bench.results import ExperimentRow, Explanation, OutcomeCause, RoleChange, RowStory, WriteFigures
+from minikafka.bench.results import (
+    ExperimentRow,
+    Explanation,
+    OutcomeCause,
+    RoleChange,
+    RowStory,
+    WriteFigures,
+    measured_note,
+)
 from minikafka.bench.run.backlogs import find_backlogs
-from minikafka.bench.run.causes import MIN_ISR, Observations
+from minikafka.bench.run.causes import MIN_ISR, Observations, without_contained_cures
 from minikafka.bench.run.command_losses import CommandCount
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey
 from minikafka.bench.run.fault_history import FaultHistory
@@ -161,9 +169,8 @@ def _describe_causes(row: ExperimentRow, outcome: str, group: str | None = None)
         if cause.kind == "ruled out":
             parts.append("Kafka rules this loss out for these settings.")
         parts.append(cause.evidence)
-    cures = [cause.cure for cause in causes]
-    longest = (cure for cure in cures if not any(other.startswith(f"{cure[:-1]};") for other in cures))
-    return " ".join(filter(None, dict.fromkeys([*parts, *longest])))
+    cures = [cause.cure for cause in without_contained_cures(causes)]
+    return " ".join(filter(None, dict.fromkeys([*parts, *cures])))
 
 
 def _at_least(row: ExperimentRow, path: str) -> str:
@@ -496,7 +503,7 @@ def describe_measurement_limits(
         yield f"The logs may not be final, so a missing record counts as unknown: {doubt}."
     if unread := sum(len(log.unread) for log in ledger.stored.values()):
         deleted = f"Retention deleted {unread:,} offsets before the run could count them"
-        yield f"{deleted}, so a loss among them does not show."
+        yield measured_note(f"{deleted}, so a loss among them does not show.", "unread offsets")
     for client in clients:
         if (status := client.status) is None or not status.cpu:  # no processor in virtual time
             continue
@@ -511,9 +518,11 @@ def describe_measurement_limits(
         if (count := sum(run.count for run in own)) > LATE_PART_MAX * planned:
             late = f"{count / planned:.0%} of its records more than {LATE_S:g} s late"
             text = f"{limit} sent {late}, by up to {max(run.late_max_s for run in own):.1f} s. {fix}"
-            yield Explanation("note", text, brief, cure)
+            yield Explanation("note", text, brief, cure, f"late {client.name}")
         elif status.cpu > CPU_PART_MAX:
-            yield Explanation("note", f"{limit} used {status.cpu:.0%} of a core. {fix}", brief, cure)
+            yield Explanation(
+                "note", f"{limit} used {status.cpu:.0%} of a core. {fix}", brief, cure, f"busy {client.name}"
+            )
 
 
 def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
@@ -554,7 +563,9 @@ def describe_overload(
     first_s = min((fault.at_s for fault in row.faults), default=row.seconds)
     if early := [change for change in row.roles if 0 < change.at_s < first_s]:
         what = "controller" if early[0].of == "controller" else f"leader or ISR of {early[0].of}"
-        yield f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file."
+        yield measured_note(
+            f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file.", "early change"
+        )
 
 
 def _describe_limit(subject: str, evidence: str, cure: str) -> Explanation:
@@ -563,5 +574,5 @@ def _describe_limit(subject: str, evidence: str, cure: str) -> Explanation:
         f"direction, because a fault meets other records than planned. {cure}"
     )
     return Explanation(
-        "note", text, f"{subject} the limit, so the times are too long, and the counts can be wrong.", cure
+        "note", text, f"{subject} the limit, so the times are too long, and the counts can be wrong.", cure, subject
     )

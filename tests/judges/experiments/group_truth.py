@@ -92,13 +92,13 @@ class GroupTruth:
         stack.enter_context(mock.patch.object(GroupCoordinator, "_on_join_prepare", spied_prepare_join))
 
     def stop(self, consumer):
-        self.events[consumer].append((self.now, "stop"))
+        self.events[consumer].append((self.now, "uncommitted"))
 
     def kill(self, client):
-        self.events[self.consumers.get(client._task.name)].append((self.now, "crash"))
+        self.events[self.consumers.get(client._task.name)].append((self.now, "killed"))
 
     def set_paused(self, client, is_paused):
-        self.events[self.consumers.get(client._task.name)].append((self.now, "pause"))
+        self.events[self.consumers.get(client._task.name)].append((self.now, "silent"))
 
     def _on_join_prepare(self, coordinator, assignment):
         self.events[self.consumers.get(coordinator._client._client_id)].append((self.now, "rebalance"))
@@ -110,7 +110,7 @@ class GroupTruth:
     def _maybe_leave_group(self, coordinator):
         if coordinator._subscription.fetcher_idle_time >= coordinator._max_poll_interval:
             consumer = self.consumers.get(coordinator._client._client_id)
-            self.events[consumer].append((self.now, "overdue"))
+            self.events[consumer].append((self.now, "slow"))
 
     def reset_to(self, state, position):
         (place,) = (tuple(p) for p, s in state._assignment._tp_state.items() if s is state)
@@ -161,7 +161,7 @@ class GroupTruth:
                 "auto-commit": plan.commit.startswith("auto")
                 and any(at > offset for _, at in self.commits[place])
                 and any(
-                    (consumer, place[1], offset) in self.polled and kind == "crash"
+                    (consumer, place[1], offset) in self.polled and kind == "killed"
                     for consumer, events in self.events.items()
                     for _, kind in events
                 ),
@@ -178,14 +178,14 @@ class GroupTruth:
             for first, second in pairwise(sorted(all_work, key=lambda work: work[:2])):
                 events = self.events[first.consumer]
                 kinds = {k for at_s, k in events if first.polled_s <= at_s <= second.polled_s}
-                if "stop" in kinds and plan.writes_to:
+                if "uncommitted" in kinds and plan.writes_to:
                     kinds.add("rewind")
                 # A member that has left its group can poll once more before it joins again.
-                if [k for at_s, k in events if at_s <= first.polled_s][-1:] == ["overdue"]:
-                    kinds.add("overdue")
+                if [k for at_s, k in events if at_s <= first.polled_s][-1:] == ["slow"]:
+                    kinds.add("slow")
                 # A member that was paused works off what it had fetched before it lost the partition.
-                if [k for at_s, k in self.events[second.consumer] if at_s <= second.polled_s][-1:] == ["pause"]:
-                    kinds.add("pause")
+                if [k for at_s, k in self.events[second.consumer] if at_s <= second.polled_s][-1:] == ["silent"]:
+                    kinds.add("silent")
                 if first.consumer is not second.consumer:
                     kinds |= self._kinds_of_lost_ownership(place, first, second)
                 # A commit that arrives just after the next owner has fetched the offset is not lost.
@@ -206,7 +206,7 @@ class GroupTruth:
         kinds = set() if owners == [first.consumer, second.consumer] else {"former-owner"}
         name = first.consumer._client._client_id
         if self.truth.events.has_timed_out(name):
-            kinds |= {"cut-off"} if self.truth.events.was_cut_off(name) else set()
+            kinds |= {"unreachable"} if self.truth.events.was_cut_off(name) else set()
             kinds.add("rebalance")
         return kinds
 

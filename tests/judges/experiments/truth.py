@@ -324,7 +324,7 @@ class Truth:
         new_epoch, broker, at_s, _ = culprit
         unclean = self.models[place].unclean_elections
         facts = {
-            "unclean": any(epoch < each <= new_epoch for each in unclean),
+            "stale_leader": any(epoch < each <= new_epoch for each in unclean),
             "unflushed": any(of == broker and sent_s <= t <= at_s for of, t in self.power_losses),
             "failover": key not in self.ever_committed,
         }

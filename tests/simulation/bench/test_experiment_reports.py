@@ -150,7 +150,7 @@ def test_restored_vote_keeps_the_quorum_through_the_next_crash():
 def test_requested_unclean_election_is_the_cause_of_its_loss_and_no_violation():
     row = run(file_of([ROWS_BY_NAME["unclean election / leader"]], "plain", seconds=30))
     (cause,) = (cause for cause in row.causes if cause.of == "lost")
-    assert (cause.kind, row.violations) == ("unclean", [])
+    assert (cause.kind, row.violations) == ("stale_leader", [])
     assert "instead of requesting an unclean election" in cause.cure
 
 
@@ -242,7 +242,7 @@ faults = [{ at = 3, do = "partition", a = "billing-1", b = "TARGET", seconds = 2
         assert repeats
         assert all("billing-1 was cut off" in cause.evidence for cause in repeats)
         kinds |= {cause.kind for cause in repeats}
-    assert kinds == {"former-owner", "cut-off"}
+    assert kinds == {"former-owner", "unreachable"}
 
 
 @pytest.mark.long
@@ -262,9 +262,9 @@ config."max.poll.records" = 10
     truth = Truth(experiment_of(text))
     assert truth.differences() == []
     assert (
-        {"pause", "former-owner"}
+        {"silent", "former-owner"}
         <= {cause.kind for cause in truth.row.causes}
-        <= {"pause", "former-owner", "rebalance"}
+        <= {"silent", "former-owner", "rebalance"}
     )
 
 

@@ -106,14 +106,14 @@ config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
     [
         pytest.param(CUT, [], id="records above the watermark are not lost"),
         pytest.param(IN_TRANSIT, [], id="records on a slow link are not lost"),
-        pytest.param(HELD_BACK, ["retry"], id="a failed request arrives after the cut"),
-        pytest.param(RESTARTED, ["retry"], id="idempotence does not order two processes"),
+        pytest.param(HELD_BACK, ["overtaken"], id="a failed request arrives after the cut"),
+        pytest.param(RESTARTED, ["overtaken"], id="idempotence does not order two processes"),
         pytest.param(FAILOVER, ["failover"], id="failover"),
         pytest.param(POWER, ["unflushed"], id="power loss"),
-        pytest.param(UNCLEAN, ["unclean"], id="unclean election"),
+        pytest.param(UNCLEAN, ["stale_leader"], id="unclean election"),
         pytest.param(RETENTION, ["retention"], id="retention overtakes a group"),
         pytest.param(SKIPS, ["auto-commit"], id="a kill after an automatic commit"),
-        pytest.param(REPEATS, ["crash"], id="a kill before the commit"),
+        pytest.param(REPEATS, ["killed"], id="a kill before the commit"),
         pytest.param(EXPIRED, ["expired"], id="committed offsets expire"),
         pytest.param(TRANSACTIONS, [], id="refused and aborted transactions"),
         pytest.param(DELETED_MARKER, [], id="retention deletes a marker before another is written"),
@@ -312,16 +312,16 @@ def test_simulator_detects_an_experiment_misreporting_still_replicating_records_
 def test_simulator_detects_an_experiment_misreporting_why_records_were_lost(monkeypatch):
     """This planted bug blames an unclean election for every change of the leader."""
     election = causes.LeaderChange
-    monkeypatch.setattr(causes, "LeaderChange", lambda a, b, _, *c: election(a, b, "unclean", *c))
+    monkeypatch.setattr(causes, "LeaderChange", lambda a, b, _, *c: election(a, b, "stale_leader", *c))
     (difference,) = Truth(experiment_of(FAILOVER)).differences()
-    assert difference.endswith("was lost by {'failover'}, but the row names {'unclean'}")
+    assert difference.endswith("was lost by {'failover'}, but the row names {'stale_leader'}")
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "pause")])
+@pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "silent")])
 def test_simulator_detects_a_misreported_cause_of_skipped_or_repeated_records(monkeypatch, text, wrong):
     real = causes._single_cause_or_unknown
-    monkeypatch.setattr(causes, "_single_cause_or_unknown", lambda *of: real(*of[:2], {wrong: ("why", "")}, of[3]))
+    monkeypatch.setattr(causes, "_single_cause_or_unknown", lambda *of: real(*of[:2], {wrong: causes.Event("why")}, of[3]))
     (difference,) = Truth(experiment_of(text)).differences()
     assert difference.endswith(f"but the row names {{'{wrong}'}}")
 
