@@ -355,6 +355,9 @@ class RecordedRequestBody(Fields):
     closed: Annotated[str | None, openapi_description("Why the broker closed the connection instead.")]
     errors: Annotated[list[str], openapi_description("Names of the errors in the response.")]
     faults: Annotated[list[str], openapi_description("The faults that changed the request.")]
+    fault_errors: Annotated[list[str], openapi_description("Those of `errors` that a fault gave.")]
+    slowed: Annotated[bool, openapi_description("True if a fault delayed, held or throttled it.")]
+    dropped: Annotated[bool, openapi_description("True if a fault is the reason why the client got no response.")]
 
 
 class RequestsBody(Fields):

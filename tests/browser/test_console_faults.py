@@ -72,6 +72,16 @@ def test_held_request_is_listed_while_it_waits(page: Any, kafka: Cluster, up: Up
     expect(row).to_contain_text("ok (slowed by a fault)")
 
 
+def test_real_error_is_not_blamed_on_a_fault_that_only_delays(page: Any, kafka: Cluster, up: Up) -> None:
+    kafka.create_topic("tiny", config={"max.message.bytes": 10})
+    with kafka.faults.add(FaultRule("Produce", delay=0.2)), pytest.raises(KafkaError):
+        kafka.client().produce("tiny", 0, [b"too large"])
+    opened(page, up, "requests")
+    row = page.locator("#requests tr", has_text="MESSAGE_TOO_LARGE")
+    expect(row.locator("td").last).to_have_text("MESSAGE_TOO_LARGE (slowed by a fault)")
+    kafka.delete_topic("tiny")
+
+
 @pytest.mark.usefixtures("failed_requests")
 def test_fault_form_warns_of_a_missing_topic_and_refuses_a_fault_that_cannot_hit(
     page: Any, kafka: Cluster, up: Up, shots: Callable[[str], None]

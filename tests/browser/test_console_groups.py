@@ -102,6 +102,7 @@ def test_console_and_cli_show_records_that_a_group_may_have_missed(
         expect(card.locator("summary")).to_contain_text("may have missed 3 records: latest")
         expect(card).to_contain_text("Give the group's consumers a client.id of their own")
         expect(card.locator(".ranges tbody")).to_contain_text("offsets 0 to 2 (uncertain)")
+        expect(card.locator(".ranges tbody td").last).to_have_text("unknown")
         shots("groups-uncertain")
         describe = [sys.executable, "-m", "minikafka", "groups", "describe", "pager", "-b", up.bootstrap]
         notes = subprocess.run(

@@ -57,5 +57,7 @@ export function fillMissed({ labels, details, sentences, table }, { missed }) {
 
 function rangeRow(range) {
   const { topic, partition, start_offset: start, end_offset: end, reason, was_sent: wasSent, isUncertain } = range;
-  return [`${topic}-${partition}`, `${formatOffsets(range)}${isUncertain ? " (uncertain)" : ""}`, count(end - start), reason, wasSent ? "yes" : "no"];
+  // A range is uncertain because the cluster cannot tell whose fetches were the group's.
+  const sent = isUncertain ? "unknown" : wasSent ? "yes" : "no";
+  return [`${topic}-${partition}`, `${formatOffsets(range)}${isUncertain ? " (uncertain)" : ""}`, count(end - start), reason, sent];
 }

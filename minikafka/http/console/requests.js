@@ -101,7 +101,7 @@ function readFaultForm() {
   };
 }
 
-function requestRow(request, result = `${describeResult(request)}${describeCause(request)}`) {
+function requestRow(request, result = `${describeResult(request)}${request.slowed ? " (slowed by a fault)" : ""}`) {
   return [
     clock(request.time_ms), request.api === "" ? "–" : `${request.api} v${request.version}`, request.client_id || "–", count(request.broker),
     describeOffsets(request) || request.topics.join(", ") || "–", result,
@@ -118,14 +118,11 @@ function describeOffsets({ partitions }) {
   return h("details", {}, h("summary", {}, `${parts.join(", ")} and ${count(rest.length)} more`), rest.join(", "));
 }
 
-function describeCause({ answered, errors, faults }) {
-  if (faults.length === 0) return "";
-  return answered && errors.length === 0 ? " (slowed by a fault)" : " (by a fault)";
-}
-
-function describeResult({ answered, errors, closed, acks, faults }) {
-  if (answered) return errors.join(", ") || "ok";
+/** Blame a fault only for what it gave, because a request that it has only slowed can fail for a real reason. */
+function describeResult({ answered, errors, fault_errors: faultErrors, closed, acks, dropped }) {
+  if (answered) return errors.map((error) => (faultErrors.includes(error) ? `${error} (by a fault)` : error)).join(", ") || "ok";
   // A fault gives itself as the reason, in Python's notation.
-  if (closed !== null) return faults.length > 0 ? "connection closed" : `connection closed: ${closed}`;
-  return acks === 0 && faults.length === 0 ? "acks=0 expects no response" : "no response";
+  if (dropped) return `${closed === null ? "no response" : "connection closed"} (by a fault)`;
+  if (closed !== null) return `connection closed: ${closed}`;
+  return acks === 0 ? "acks=0 expects no response" : "no response";
 }

@@ -122,6 +122,9 @@ def _describe_request(request: RecordedRequest) -> dict[str, Any]:
         "closed": request.closed,
         "errors": [code.name for code in request.errors],
         "faults": [repr(rule) for rule in request.faults],
+        "fault_errors": [code.name for code in request.errors if any(rule.code == code for rule in request.faults)],
+        "slowed": any(rule.delay or rule.hold or rule.throttle for rule in request.faults),
+        "dropped": request.response is None and any(rule.drop or rule.error for rule in request.faults),
     }
 
 
