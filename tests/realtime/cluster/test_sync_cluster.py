@@ -2,6 +2,7 @@
 
 import inspect
 import threading
+from annotationlib import Format
 
 import pytest
 
@@ -14,7 +15,10 @@ from tests.support.process import no_thread_left
 def public_names(kind: type) -> dict[str, list[str]]:
     """Return the public methods of a class with their parameters."""
     return {
-        name: [str(parameter) for parameter in inspect.signature(member).parameters.values()]
+        name: [
+            str(parameter)
+            for parameter in inspect.signature(member, annotation_format=Format.STRING).parameters.values()
+        ]
         for name, member in inspect.getmembers(kind)
         if inspect.isfunction(member) and not name.startswith("_")
     }

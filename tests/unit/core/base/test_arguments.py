@@ -2,6 +2,7 @@
 
 import inspect
 import re
+from annotationlib import Format, get_annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -18,7 +19,7 @@ def checked_arguments(cls: type) -> Iterator[tuple[str, str]]:
     """Yield method and argument for all arguments with one of the simple types."""
     for name, method in inspect.getmembers(cls, inspect.isfunction):
         if name == "__init__" or not name.startswith("_"):
-            for argument, annotation in method.__annotations__.items():
+            for argument, annotation in get_annotations(method, format=Format.STRING).items():
                 if argument != "return" and annotation.removesuffix(" | None") in TYPES:
                     yield name, argument
 
