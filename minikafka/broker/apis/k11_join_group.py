@@ -103,6 +103,7 @@ def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Def
                 topics or (),
                 is_join=True,
                 rebalance_timeout_ms=command.rebalance_timeout_ms,
+                is_static=command.group_instance_id is not None,
             )
         return _build_response(joined, version)
 

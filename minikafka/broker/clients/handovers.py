@@ -34,6 +34,7 @@ class Tenure:
         has_held_records: it had held uncommitted records for its rebalance timeout when it departed.
         has_left_on_time: it has left one rebalance timeout after it was sent those records.
         has_returned: True if its consumer has joined again.
+        is_static: True if it has a `group.instance.id`, so that it does not leave its group when it is closed.
     """
 
     member_id: str
@@ -50,6 +51,7 @@ class Tenure:
     has_held_records: bool = False
     has_left_on_time: bool = False
     has_returned: bool = False
+    is_static: bool = False
 
     def on_commit(self, now_ms: int, *, is_new: bool) -> None:
         """Note a commit, which may repeat an offset."""

@@ -229,6 +229,7 @@ class ClientHistory:
         *,
         is_join: bool,
         rebalance_timeout_ms: float = inf,
+        is_static: bool = False,
     ) -> None:
         """Note that a coordinator has accepted a member's request, with its subscription if it has one."""
         member = self.members_of(key[0]).get(key[1])
@@ -244,7 +245,8 @@ class ClientHistory:
             memberships[key].leave_reason = None
             if member.consumer is not None:
                 member.consumer.has_left_group = False
-                begin_tenure(member.consumer, member.last_seen_ms).rebalance_timeout_ms = rebalance_timeout_ms
+                tenure = begin_tenure(member.consumer, member.last_seen_ms)
+                tenure.rebalance_timeout_ms, tenure.is_static = rebalance_timeout_ms, is_static
 
     def on_assigned(
         self, key: MemberKey, assignment: Iterable[tuple[str, Iterable[int]]], image: MetadataImage, *, is_new: bool
