@@ -23,6 +23,7 @@ class Write(Struct, eq=False, gc=False):
         answered_ms: when the response reached the client; None until then.
         error_code: the error in the response.
         was_held: True if a fault has delayed the request or its response.
+        queued_ms: how long the request may have waited before `sent_ms`, in a paused broker or behind another request.
     """
 
     partition: TopicPartition
@@ -40,3 +41,4 @@ class Write(Struct, eq=False, gc=False):
     answered_ms: int | None = None
     error_code: int = 0
     was_held: bool = False
+    queued_ms: int = 0

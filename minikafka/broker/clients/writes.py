@@ -56,6 +56,7 @@ class WriteLedger:
         self._can_respond = can_respond
         self._waiting: dict[Write, Batch] = {}
         self._refusals: Refusals | None = None
+        self._paused_ms: dict[int, int] = {}
         self._resumed_ms: dict[int, int] = {}
 
     def trouble_of(self, write: Write) -> Trouble | None:
@@ -114,6 +115,11 @@ class WriteLedger:
             self._refusals = Refusals()
         return self._refusals
 
+    def on_paused(self, broker: int) -> None:
+        """Note the start of a pause."""
+        self._paused_ms[broker] = self._steady_ms()
+        self._resumed_ms.pop(broker, None)
+
     def on_resumed(self, broker: int) -> None:
         """Note the end of a pause, after which a broker reads the requests that have waited."""
         self._resumed_ms[broker] = self._steady_ms()
@@ -123,19 +129,23 @@ class WriteLedger:
             key: at_ms for key, at_ms in self._resumed_ms.items() if write.sent_ms - at_ms < _RESUMING_MS
         }
         write.was_held = write.broker in self._resumed_ms and write.answered_ms is None
+        if write.was_held:
+            write.queued_ms = self._resumed_ms[write.broker] - self._paused_ms[write.broker]
 
     # --- responses ---
 
     def on_answered(self, writes: Iterable[Write]) -> None:
         """Note that the responses to some writes of one connection have reached its client together."""
         now_ms, waiting = self._steady_ms(), self._waiting
-        slow_before_ms, is_held_up = now_ms - SLOW_MS, False
+        slow_before_ms, is_held_up, waited_ms = now_ms - SLOW_MS, False, 0
         for write in writes:
             write.answered_ms = now_ms
             batch = waiting.pop(write, None)
             if is_held_up or write.was_held or write.error_code or write.sent_ms < slow_before_ms:
                 # A broker handles the requests of a connection one by one, so the next ones have waited too.
                 write.was_held |= is_held_up
+                write.queued_ms = max(write.queued_ms, waited_ms * is_held_up)
+                waited_ms = now_ms - write.sent_ms + write.queued_ms
                 is_held_up = write.was_held or write.sent_ms < slow_before_ms
                 if batch is not None:
                     self._add_troubled(write, batch)

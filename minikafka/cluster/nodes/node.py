@@ -464,6 +464,7 @@ class Node:
         if self._resumed is None:
             self._resumed = asyncio.Event()
             self.broker.quorum.pause()
+            self.broker.clients.writes.on_paused(self.node_id)
             self._environment.network.links.pause_traffic(self.node_id)
             for server in self._servers():
                 server.pause_io()
