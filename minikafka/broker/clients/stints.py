@@ -1,7 +1,7 @@
 """Which member of a group was sent which records of a partition. Times are steady.
 
-A stint lasts until the partition is handed over, or the consumer goes back behind a commit. A consumer also fetches
-records again after each pause, which is no repeat, so a stint counts each record once.
+A stint lasts until the partition is handed over, or the consumer goes back in a rebalance or behind a commit. A consumer
+also fetches records again after each pause, which is no repeat, so a stint counts each record once.
 """
 
 from dataclasses import dataclass, field, replace
@@ -27,6 +27,7 @@ class Stint:
         readings: its latest connections to the partition's leaders.
         rewind: set if it has begun because the committed offset had gone back.
         has_sought: True if it has begun because the consumer has sought back behind its commit.
+        follows_rebalance: True if the same member has begun again at the group's offset, after a rebalance.
     """
 
     consumer: Consumer | None
@@ -35,6 +36,7 @@ class Stint:
     readings: tuple[Reading, ...] = ()
     rewind: Rewind | None = None
     has_sought: bool = False
+    follows_rebalance: bool = False
     sent: RecordSet = field(default_factory=RecordSet)
 
 
@@ -60,6 +62,11 @@ class Stints(list[Stint]):
                 last.readings = (*last.readings[1 - _READINGS_MAX :], reading)
         else:
             self._add(Stint(consumer, consumer.tenure, reading.last_fetch_ms, (reading,), rewind, has_sought))
+
+    def on_rebalanced(self, consumer: Consumer, reading: Reading) -> None:
+        """Begin a stint for a member that has got its partition back, and fetches its uncommitted records again."""
+        if self and (last := self[-1]).sent and last.tenure is not None and last.tenure is consumer.tenure:
+            self._add(Stint(consumer, last.tenure, reading.last_fetch_ms, (reading,), last.rewind, follows_rebalance=True))
 
     def on_assigned(self, consumer: Consumer, now_ms: int) -> None:
         """Begin a stint for a consumer that has joined again, because it may go on where it was."""

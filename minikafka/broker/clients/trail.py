@@ -233,6 +233,8 @@ class Trail:
         else:
             self._note_seek(offset, past)
         self._follow_stint(claim.consumer, reading, offset, past)
+        if question is not None and not keeps_records and self.has_position and offset < self.end:
+            self.stints.on_rebalanced(claim.consumer, reading)
         if not keeps_records:
             self.abandoned = (tuple(self.pending) or self.abandoned) if is_same else ()
             self.pending, self.lowest, self.highest = [], offset, offset
