@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 
 from msgspec import Struct
 
@@ -50,6 +50,7 @@ class RequestContext(Struct):
         sent_ms: as `received_ms`, but before a fault has held the request; 0 if none has.
         writes: collects the batches of a Produce request, until the history of clients learns of its response.
         appends: collects their offsets for the request log, also with acks=0.
+        is_replaced: returns True if a fault rule keeps the records of a topic's partition from the client of a Fetch.
     """
 
     broker: Broker
@@ -71,6 +72,7 @@ class RequestContext(Struct):
     sent_ms: int = 0
     writes: list[Write] | None = None
     appends: list[Append] | None = None
+    is_replaced: Callable[[str | None, int], bool] | None = None
 
     @property
     def image(self) -> MetadataImage:

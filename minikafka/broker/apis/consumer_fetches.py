@@ -11,7 +11,7 @@ from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.fetch import FetchRequest, FetchResponse
 
@@ -38,6 +38,8 @@ def record_fetch(
     if reader is None:
         return None
     reader.is_read_committed = request.isolation_level == READ_COMMITTED
+    if reader.stale_responses:
+        _record_used_responses(replicas, reader, targets, idle)
     # Equal to `unadvanced_monotonic_ms` at the arrival of the request, without reading the clock again.
     reader.on_fetch(partitions, context.received_ms - replicas.clock.advanced_by_ms)
     readings = reader.readings
@@ -52,6 +54,25 @@ def record_fetch(
         if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
             replicas.clients.fetches.on_fetch(reader, key, offset, each.partition)
     return reader
+
+
+def _record_used_responses(
+    replicas: ReplicaManager,
+    reader: ClientConnection,
+    targets: Mapping[TargetKey, FetchTarget],
+    idle: IdlePartitionCache | None,
+) -> None:
+    """Count a stale response as a delivery after all, if the next fetch goes on behind it.
+
+    The Java client keeps such a response, and uses it if it joins again and gets the partition back.
+    """
+    fetches = [(key, target.fetch_offset, _readable_replica(replicas, target)) for key, target in targets.items()]
+    for each in () if idle is None else idle.entered:
+        fetches.append(((each.topic, each.request.index), each.request.fetch_offset, each.partition))
+    for key, next_offset, replica in fetches:
+        offset, batches = reader.stale_responses.pop(key, (0, ()))
+        if batches and batches[-1].next_offset == next_offset:
+            _note_delivery(replicas, reader, key, offset, replica, batches)
 
 
 def _readable_replica(replicas: ReplicaManager, target: FetchTarget) -> Partition | None:
@@ -70,13 +91,36 @@ def record_delivery(
     """Record which records a consumer is sent. A fetch can outlast its consumer, which then gets none."""
     if reader is None or reader.socket is None or reader.socket.client_has_left:
         return
+    if reader.waiting_fetch is not None and _has_outlasted_member(reader):
+        reader.stale_responses[key] = target.fetch_offset, batches
+    else:
+        replica = target.partition or _readable_replica(replicas, target)
+        _note_delivery(replicas, reader, key, target.fetch_offset, replica, batches)
+
+
+def _has_outlasted_member(reader: ClientConnection) -> bool:
+    """Return True if the member of a connection has left its group while the fetch was waiting."""
+    for consumer in reader.owners.values():
+        tenure = consumer.tenure
+        if not consumer.has_left_group or tenure is None or tenure.departed_ms < reader.last_fetch_ms:
+            return False
+    return bool(reader.owners) and not reader.may_have_no_group
+
+
+def _note_delivery(
+    replicas: ReplicaManager,
+    reader: ClientConnection,
+    key: TargetKey,
+    offset: Offset,
+    replica: Partition | None,
+    batches: Sequence[Batch],
+) -> None:
     records_end = reader.on_delivery(key, batches, replicas.clock.unadvanced_monotonic_ms())
-    replica = target.partition or _readable_replica(replicas, target)
     if replica is None:
         return
     reading = reader.readings.get(key)
-    if reading is None or reading.end != target.fetch_offset or reading.topic_id is not replica.topic_id:
-        reading = replicas.clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
+    if reading is None or reading.end != offset or reading.topic_id is not replica.topic_id:
+        reading = replicas.clients.fetches.on_fetch(reader, key, offset, replica)
         if reading is None:
             return
     if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:
@@ -85,6 +129,15 @@ def record_delivery(
         replicas.clients.fetches.on_sent(reading, batches)
     if records_end:
         reading.records_end = records_end
+
+
+def record_unless_replaced(
+    context: RequestContext, reader: ClientConnection | None, key: TargetKey, target: FetchTarget, batches: Sequence[Batch]
+) -> None:
+    """Record a delivery, unless a fault rule drops the response or puts an error in the place of these records."""
+    assert context.is_replaced is not None
+    if not context.is_replaced(target.topic, target.index):
+        record_delivery(context.broker.replicas, reader, key, target, batches)
 
 
 def record_refusals(

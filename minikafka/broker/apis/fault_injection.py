@@ -200,6 +200,8 @@ class FaultInjector:
         whole = next((e for e in injection.errors if _fails_whole_request(e, faulty.api_key, version)), None)
         if whole is not None and not whole.rule.after:
             return _error_response(whole, faulty)
+        if faulty.api_key == ApiKey.FETCH and (dropped is not None or injection.errors):
+            faulty.context.is_replaced = injection.replaces_records
         answer = self._run_with_partial_errors(faulty) if whole is None and injection.errors else self._answer(faulty)
 
         def apply_to_response(response: Any) -> Any:

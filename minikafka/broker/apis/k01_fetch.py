@@ -30,7 +30,7 @@ Versions
 from collections.abc import Collection, Mapping
 from functools import partial
 
-from minikafka.broker.apis.consumer_fetches import record_delivery, record_fetch, record_refusals
+from minikafka.broker.apis.consumer_fetches import record_delivery, record_fetch, record_refusals, record_unless_replaced
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.clients.connections import ClientConnection
@@ -123,7 +123,9 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
         max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
         full=full,
         on_refusal=partial(_on_refusal, context, reader, targets),
-        on_delivery=partial(record_delivery, broker.replicas, reader),
+        on_delivery=partial(record_delivery, broker.replicas, reader)
+        if context.is_replaced is None
+        else partial(record_unless_replaced, context, reader),
         idle=idle,
     )
     nothing_left = nothing_left or (session is None and not requested)

@@ -354,6 +354,7 @@ class ClientConnection:
         readings, partitions: the same readings, by the key of their fetches and by their partition.
         refused_offsets: the last offset of each partition that was out of range.
         out_of_range: the partitions that it has not fetched since.
+        stale_responses: the offset and the batches of each fetch that was still waiting when its member left.
     """
 
     id: int
@@ -388,6 +389,7 @@ class ClientConnection:
     waiting_fetch: Deferred[Any] | None = None
     fetch_times: dict[Any, int] = field(default_factory=dict)
     deliveries: dict[Any, Delivery] = field(default_factory=dict)
+    stale_responses: dict[Any, tuple[Offset, Sequence[Batch]]] = field(default_factory=dict)
     readings: dict[Any, Reading] = field(default_factory=dict)
     partitions: dict[TopicPartition, Reading] = field(default_factory=dict)
     lookups: dict[tuple[TopicPartition, LogEdge], Lookup] = field(default_factory=dict)

@@ -119,6 +119,7 @@ class ClientHistory:
         """Note the end of a connection."""
         connection = self.connections[socket.record_id]
         connection.socket = connection.waiting_fetch = None
+        connection.stale_responses.clear()
         connection.closed_ms, connection.has_left = self._steady_ms(), reason in (CLOSED_BY_CLIENT, RESET_BY_CLIENT)
         connection.has_lost_broker = with_broker and not connection.has_left
         self.writes.on_connection_ended(connection.broker, connection.id)

@@ -148,6 +148,13 @@ class InjectedFaults:
         rules = (fault.rule for fault in self.faults)
         return sum(rule.delay or 0.0 for rule in rules if rule.after is after_handler)
 
+    def replaces_records(self, topic: str | None, partition: int) -> bool:
+        """Return True if the client of a Fetch does not get the records of a partition."""
+        return self.dropped is not None or any(
+            error.parts is None or any((part.topic, part.partition) == (topic, partition) for part in error.parts)
+            for error in self.errors
+        )
+
     def faults_holding_request(self, *, after_handler: bool) -> list[ActiveFault]:
         """Return the rules that hold the request before or after its effect."""
         return [fault for fault in self.faults if fault.rule.hold and fault.rule.after is after_handler]
