@@ -67,8 +67,8 @@ def _record_used_responses(
     The Java client keeps such a response, and uses it if it joins again and gets the partition back.
     """
     fetches = [(key, target.fetch_offset, _readable_replica(replicas, target)) for key, target in targets.items()]
-    for each in () if idle is None else idle.entered:
-        fetches.append(((each.topic, each.request.index), each.request.fetch_offset, each.partition))
+    entered = () if idle is None else idle.entered
+    fetches += [((each.topic, each.request.index), each.request.fetch_offset, each.partition) for each in entered]
     for key, next_offset, replica in fetches:
         offset, batches = reader.stale_responses.pop(key, (0, ()))
         if batches and batches[-1].next_offset == next_offset:
@@ -132,7 +132,11 @@ def _note_delivery(
 
 
 def record_unless_replaced(
-    context: RequestContext, reader: ClientConnection | None, key: TargetKey, target: FetchTarget, batches: Sequence[Batch]
+    context: RequestContext,
+    reader: ClientConnection | None,
+    key: TargetKey,
+    target: FetchTarget,
+    batches: Sequence[Batch],
 ) -> None:
     """Record a delivery, unless a fault rule drops the response or puts an error in the place of these records."""
     assert context.is_replaced is not None

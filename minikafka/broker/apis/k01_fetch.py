@@ -30,7 +30,12 @@ Versions
 from collections.abc import Collection, Mapping
 from functools import partial
 
-from minikafka.broker.apis.consumer_fetches import record_delivery, record_fetch, record_refusals, record_unless_replaced
+from minikafka.broker.apis.consumer_fetches import (
+    record_delivery,
+    record_fetch,
+    record_refusals,
+    record_unless_replaced,
+)
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.clients.connections import ClientConnection

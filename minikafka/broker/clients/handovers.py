@@ -12,7 +12,7 @@ from minikafka.core.base.ids import Offset
 
 HANDOVERS_MAX = 16
 """The latest handovers that a group keeps for each partition."""
-_CLOSING_MS = 500
+CLOSING_MS = 500
 """A consumer that is closed disconnects within this time after it has left its group."""
 
 type Departure = Literal["left", "killed", "silent", "unreachable", "late"]
@@ -64,7 +64,7 @@ class Tenure:
         if self.departure == "left" and self.leave_reason:
             return "poll" in self.leave_reason
         closed_ms = now_ms if self.connection is None else min(now_ms, self.connection.closed_ms)
-        has_stayed = self.has_left_on_time or self.has_returned or closed_ms - self.departed_ms > _CLOSING_MS
+        has_stayed = self.has_left_on_time or self.has_returned or closed_ms - self.departed_ms > CLOSING_MS
         return self.has_held_records and (self.departure == "late" or (self.departure == "left" and has_stayed))
 
 

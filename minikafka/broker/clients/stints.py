@@ -63,10 +63,13 @@ class Stints(list[Stint]):
         else:
             self._add(Stint(consumer, consumer.tenure, reading.last_fetch_ms, (reading,), rewind, has_sought))
 
-    def on_rebalanced(self, consumer: Consumer, reading: Reading) -> None:
+    def on_rebalanced(self, consumer: Consumer, reading: Reading, offset: Offset) -> None:
         """Begin a stint for a member that has got its partition back, and fetches its uncommitted records again."""
-        if self and (last := self[-1]).sent and last.tenure is not None and last.tenure is consumer.tenure:
-            self._add(Stint(consumer, last.tenure, reading.last_fetch_ms, (reading,), last.rewind, follows_rebalance=True))
+        last = self[-1]
+        if last.tenure is not None and last.tenure is consumer.tenure and last.sent.between(offset, inf):
+            self._add(
+                Stint(consumer, last.tenure, reading.last_fetch_ms, (reading,), last.rewind, follows_rebalance=True)
+            )
 
     def on_assigned(self, consumer: Consumer, now_ms: int) -> None:
         """Begin a stint for a consumer that has joined again, because it may go on where it was."""

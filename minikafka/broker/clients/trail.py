@@ -203,8 +203,7 @@ class Trail:
 
     def take(self, claim: Claim, reading: Reading, move: Move, past: Past) -> None:
         """Follow a reading that meets a claim."""
-        offset = move.offset
-        question = claim.question
+        offset, question = move.offset, claim.question
         if question is not None and question.topic_id != reading.topic_id and self.claim is None:
             question = None  # it was answered long ago, for a topic that has been deleted
         if question is not None and move.found_end_ms < question.answered_ms:
@@ -232,9 +231,8 @@ class Trail:
             self._hand_over(claim.consumer.tenure, offset, past.rewind)
         else:
             self._note_seek(offset, past)
-        self._follow_stint(claim.consumer, reading, offset, past)
-        if question is not None and not keeps_records and self.has_position and offset < self.end:
-            self.stints.on_rebalanced(claim.consumer, reading)
+        has_asked = question is not None and self.claim is not None and question is not self.claim.question
+        self._follow_stint(claim.consumer, reading, offset, past, has_asked=has_asked and not keeps_records)
         if not keeps_records:
             self.abandoned = (tuple(self.pending) or self.abandoned) if is_same else ()
             self.pending, self.lowest, self.highest = [], offset, offset
@@ -255,12 +253,16 @@ class Trail:
         if handover.may_have_a_cause:
             self.handovers = (*self.handovers[1 - HANDOVERS_MAX :], handover)
 
-    def _follow_stint(self, consumer: Consumer, reading: Reading, offset: Offset, past: Past) -> None:
+    def _follow_stint(
+        self, consumer: Consumer, reading: Reading, offset: Offset, past: Past, *, has_asked: bool = False
+    ) -> None:
         rewind = (
             past.rewind if past.rewind is not None and past.rewind.offset <= offset < past.rewind.previous else None
         )
         is_behind_commit = self.has_position and offset < min(past.committed or 0, self.end)
         self.stints.follow(consumer, reading, rewind, has_sought=is_behind_commit)
+        if has_asked:
+            self.stints.on_rebalanced(consumer, reading, offset)
 
     def _note_seek(self, offset: Offset, past: Past) -> None:
         if offset < (past.committed or 0) or offset < self.end:
