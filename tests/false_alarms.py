@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parents[1]
 CAUSES = {
     "duplicate": r"wrote (at least )?[\d,]+ duplicate",
     "repeat": r"was sent the same records again",
+    "stuck": r"^group .* is stuck at ",
     "rewind": r"^group .*the committed offset went back",
     "aborted": r"reads with read_uncommitted, and was sent",
     "overtaken": r"^\S.* and later ones overtook",

@@ -18,6 +18,7 @@ from minikafka.bench.matrix.results import results_from_json
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
 from tests.trials.mutations.all_mutations import MUTATIONS
+from tools.causes_page import causes_page
 from tools.coverage_page import coverage_document
 from tools.generated_tables import events_page, faults_page, options_page, routes_page
 from tools.mutation_scores import SearchResult, render_scores_document
@@ -117,6 +118,7 @@ def stale_documents(root: Path) -> list[tuple[Path, str]]:
         (root / "benchmarks" / "README.md", with_results(PAGE.read_text("utf-8"), recorded_runs(record))),
         (root / "docs" / "maintainers" / "mutations.md", mutations_document()),
         (reference / "apis.md", apis_document()),
+        (reference / "causes.md", causes_page()),
         (reference / "cluster.md", cluster_reference()),
         (reference / "coverage.md", coverage_page()),
         (reference / "events.md", events_page()),

@@ -31,7 +31,7 @@ Where to find the code
     stored data           stored/, importing/, snapshots/
     changes               admin/, faults/, client/, local_requests.py
     views and waits       overview.py, views/, replica_logs.py, losses/, missed/, duplicates/, waits/,
-                          tracing/, reports/, polling.py
+                          tracing/, reports/, findings/, failure_report.py, polling.py
     beside the brokers    embedded_registry.py, load_balancer.py, services/, open_services.py,
                           lingering.py
     another Kafka         remote/

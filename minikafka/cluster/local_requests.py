@@ -15,6 +15,8 @@ from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.versions import ApiKey
 
+HTTP_CLIENT_ID = "minikafka-http"
+"""The client id of the writes and reads that the HTTP API makes for its callers."""
 CLIENT_ID = "minikafka-client"
 """The client id of `cluster.client()`."""
 

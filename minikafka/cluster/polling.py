@@ -317,12 +317,6 @@ class Countdown:
         self._timer.cancel()
 
 
-class Unknown(str):
-    """A line of an explanation that says what the cluster cannot know, so a likely cause may be missing."""
-
-    __slots__ = ()
-
-
 def lines_or_error(subject: str, describe: Callable[[], Iterable[str]]) -> list[str]:
     """Return one part of an explanation, or a line with the error that has prevented it.
 
@@ -332,8 +326,12 @@ def lines_or_error(subject: str, describe: Callable[[], Iterable[str]]) -> list[
     try:
         return list(describe())
     except Exception as error:  # noqa: BLE001 - the failure that is being explained matters more
-        problem = str(error) if isinstance(error, KafkaError) else f"{type(error).__name__}: {error}"
-        return [Unknown(escape_control_characters(f"{subject} are unknown: {problem}"))]
+        return [escape_control_characters(f"{subject} are unknown: {describe_error(error)}")]
+
+
+def describe_error(error: Exception) -> str:
+    """Return the error that has prevented a part of an explanation."""
+    return str(error) if isinstance(error, KafkaError) else f"{type(error).__name__}: {error}"
 
 
 def is_true(result: object) -> bool:

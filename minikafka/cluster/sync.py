@@ -274,7 +274,7 @@ class Cluster(Blocking):
             condition,
             timeout,
             countdown.elapsed_s,
-            self.summary,
+            lambda: self._thread.call(self._cluster._reports.short_summary),
             lambda: self._thread.called_s,
             self._cluster._waits.find_failure,
         )

@@ -11,6 +11,7 @@ from typing import Any
 
 lazy from minikafka.cluster.duplicates.duplicate import Duplicate
 lazy from minikafka.cluster.duplicates.finder import pair_duplicates
+lazy from minikafka.cluster.duplicates.repetition import Repetition
 lazy from minikafka.cluster.duplicates.write_index import WriteIndex
 lazy from minikafka.cluster.views.partition_state import Record
 
@@ -37,7 +38,7 @@ class Comparison:
         self._hashes: list[int] = []
         self._hash_counts: Counter[int] = Counter()
         self._keyless = 0
-        self._by_cause: dict[str, list[Duplicate]] = {}
+        self._by_cause: dict[Repetition, list[Duplicate]] = {}
 
     def add(self, records: Sequence[Record]) -> None:
         """Take the next records in the order of partition and offset.
@@ -58,15 +59,15 @@ class Comparison:
         for chunk in _in_chunks(zip(self._records, self._hashes, strict=True)):
             suspects += [record for record, mark in chunk if self._hash_counts[mark] > 1]
             yield
-        by_partition: defaultdict[int, list[Duplicate]] = defaultdict(list)
+        by_partition: defaultdict[int, list[tuple[Duplicate, Repetition]]] = defaultdict(list)
         for pairs in _in_chunks(pair_duplicates(suspects, self._identify if self._is_by_key else None, writes)):
-            for duplicate, _, _ in pairs:
-                by_partition[duplicate.record.partition].append(duplicate)
+            for duplicate, earlier, own in pairs:
+                by_partition[duplicate.record.partition].append((duplicate, Repetition.between(earlier, own)))
             yield
         for duplicates in _in_chunks(chain.from_iterable(by_partition[number] for number in sorted(by_partition))):
-            self.duplicates += duplicates
-            for duplicate in duplicates:
-                self._by_cause.setdefault(duplicate.cause, []).append(duplicate)
+            for duplicate, repetition in duplicates:
+                self.duplicates.append(duplicate)
+                self._by_cause.setdefault(repetition, []).append(duplicate)
             yield
 
     def overview(self) -> dict[str, Any]:

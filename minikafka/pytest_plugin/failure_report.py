@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 from minikafka.cluster.open_services import before_kill, forget_closed_services
-from minikafka.core.base.words import escape_control_characters
+from minikafka.core.base.words import escape_control_characters, truncate_lines
 from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 from minikafka.pytest_plugin.services import describe_services
+lazy from minikafka.cluster.failure_report import failure_report, without_shown_lines
 lazy from minikafka.cluster.internals import seed_of
 lazy from minikafka.cluster.lingering import lingering_clusters
-lazy from minikafka.cluster.reports.summary import failure_report, truncate_lines, without_shown_lines
 lazy from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 
 _LEFTOVERS_MAX = 5

@@ -11,7 +11,7 @@ from minikafka.check.observation.results import LOGS, AppResult
 from minikafka.check.observation.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.reports.repeated_delivery import RepeatReport
+from minikafka.cluster.reports.repeated_delivery import find_repeat_reasons
 from minikafka.core.base.ids import TopicPartition
 
 DELIVERIES_MIN = 3
@@ -65,6 +65,6 @@ class LoopWatch:
         usual = max((count for name, count in counts.items() if name not in suspects), default=1)
         record = max(suspects, key=counts.__getitem__)
         has_repeats = counts[record] >= (DELIVERIES_MIN - 1) * usual
-        reasons = RepeatReport(brokers_of(self._cluster)).reasons(TopicPartition(*suspects[record][:2]))
+        reasons = find_repeat_reasons(brokers_of(self._cluster), TopicPartition(*suspects[record][:2]))
         departure = next(filter(LOOPS.__contains__, reasons), "")
         return EndlessLoop(record, departure, has_repeats) if departure or has_repeats else None

@@ -34,7 +34,7 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
     with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
         now = fetch_cluster_snapshot(api, internal=True)
         lost = api.get("/v1/losses?limit=0")
-        causes, cause_doubts = fetch_likely_causes(api)
+        causes, cause_doubts, _ = fetch_likely_causes(api)
     losses, doubts = lost["losses"], lost["doubts"]
     unknown = {**now.unknown, **({"losses": doubts[0]} if doubts else {})}
     if cause_doubts and not causes:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from functools import partial
 from typing import Any
 
-from minikafka.cli.data.group_notes import explain_group
+from minikafka.cli.data.group_notes import GroupNotes
 from minikafka.cli.data.positions import (
     describe_position,
     parse_position,
@@ -29,7 +29,7 @@ from minikafka.cluster.admin.offset_reset import (
     refuse_offset_beyond_all_ends,
 )
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
-from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
+from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator, with_offsets
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.lag import sum_lags
@@ -135,7 +135,7 @@ def _require_single_coordinators(names: Sequence[str]) -> None:
 
 
 def _group_summary_row(group: Group) -> tuple[str, ...]:
-    lags = [offset.lag for offset in group.offsets.values() if offset.committed is not None]
+    lags = [offset.lag for offset in group.offsets.values()]
     total = None if not lags or None in lags else sum_lags(list(filter(None, lags)))
     return (group.name, group.kind, group.state or "-", str(len(group.members)), _number_or_dash(total))
 
@@ -150,6 +150,10 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
 
     async def fetch_and_print(clients: ClusterClients) -> None:
         group = await _fetch_group(clients, name, must_exist=True)
+        notes = await asyncio.get_running_loop().run_in_executor(None, GroupNotes, command, clients, name)
+        if not group.offsets.keys() >= set(notes.partitions):
+            read = partial(with_offsets, group=group, assigned=notes.partitions)
+            group = await _BlockingGroupSource(clients).run_reader_in_thread(read)
         print_aligned_columns(_SUMMARY, [_group_summary_row(group)])
         readers = {partition: member.member_id for member in group.members for partition in member.partitions}
         offsets = [
@@ -158,7 +162,7 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
                 str(partition.partition),
                 _number_or_dash(offset.committed),
                 _number_or_dash(offset.high_watermark),
-                _number_or_dash(None if offset.committed is None else offset.lag),
+                _number_or_dash(offset.lag),
                 readers.get(partition, "-"),
             )
             for partition, offset in group.offsets.items()
@@ -173,7 +177,7 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
         if members:
             show_lines([""])
             print_aligned_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
-        await asyncio.get_running_loop().run_in_executor(None, explain_group, command, clients, group)
+        await asyncio.get_running_loop().run_in_executor(None, notes.show, group)
         if group.kind == "share":
             print_to_stderr(f"{command}: for the offsets of a share group, use kafka-share-groups.sh")
 

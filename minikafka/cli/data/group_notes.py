@@ -4,7 +4,7 @@ import os
 from collections.abc import Sequence
 from contextlib import closing, suppress
 
-from minikafka.cli.data.likely_causes import fetch_likely_causes
+from minikafka.cli.data.likely_causes import LikelyCauses, fetch_likely_causes
 from minikafka.cli.data.missed_notes import mention_missed_records, show_note
 from minikafka.cli.data.target import ClusterClients
 from minikafka.cli.discovery.api_client import ApiClient
@@ -13,29 +13,53 @@ from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_text
 from minikafka.cluster.waits.group_view import Group, describe_negative_lag
 from minikafka.core.base.cluster_variables import HTTP_VARIABLE
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import escape_control_characters, label_causes
 
 _GUESS_SECONDS = 2.0
 """The time limit at an address that may belong to another program."""
+_SHOWN_KINDS = ("offset-beyond-end", "missed")
+"""The likely causes that have notes of their own."""
 _NO_API = "they need the HTTP API of `minikafka up`, and none was found for these brokers"
 
 
-def explain_group(command: str, clients: ClusterClients, group: Group) -> None:
-    """Add what only the HTTP API of minikafka knows, or say that it is unknown."""
-    shown = []
-    if beyond := describe_negative_lag(group):  # any Kafka cluster shows this cause
-        shown.append(escape_control_characters(beyond))
-        print_to_stderr(f"{command}: {shown[0]}")
-    try:
-        url = _find_http_api(command, clients)
-        with closing(ApiClient(command, url, clients.options.timeout_s)) as api:
-            options = [] if clients.options.bootstrap_servers is None else ["--http", url]
-            shown += mention_missed_records(api, options, group=group.name)
-            causes, doubts = fetch_likely_causes(api, group.name)
-    except CommandFailed as error:
-        print_to_stderr(f"{command}: missed records and likely causes are unknown: {error}")
-        return
-    _show_notes(label_causes([cause for cause in causes if not cause.startswith(tuple(shown))], doubts))
+class GroupNotes:
+    """What only the HTTP API of minikafka knows about a group. Creating it asks that API, and blocks."""
+
+    def __init__(self, command: str, clients: ClusterClients, name: str) -> None:
+        self._command = command
+        self._clients = clients
+        self._url = ""
+        self._summary = LikelyCauses((), (), ())
+        self._problem: CommandFailed | None = None
+        try:
+            self._url = _find_http_api(command, clients)
+            with closing(ApiClient(command, self._url, clients.options.timeout_s)) as api:
+                self._summary = fetch_likely_causes(api, name)
+        except CommandFailed as error:
+            self._problem = error
+
+    @property
+    def partitions(self) -> Sequence[TopicPartition]:
+        """The partitions that the group reads. Its coordinator lacks those in which no former member has committed."""
+        return self._summary.partitions
+
+    def show(self, group: Group) -> None:
+        """Show the notes, or say that they are unknown."""
+        command, options = self._command, self._clients.options
+        if beyond := describe_negative_lag(group):  # any Kafka cluster shows this cause
+            print_to_stderr(f"{command}: {escape_control_characters(beyond)}")
+        try:
+            if self._problem is not None:
+                raise self._problem
+            with closing(ApiClient(command, self._url, options.timeout_s)) as api:
+                words = [] if options.bootstrap_servers is None else ["--http", self._url]
+                mention_missed_records(api, words, group=group.name)
+        except CommandFailed as error:
+            print_to_stderr(f"{command}: missed records and likely causes are unknown: {error}")
+            return
+        causes = [line for kind, line in self._summary.causes if kind not in _SHOWN_KINDS]
+        _show_notes(label_causes(causes, self._summary.doubts))
 
 
 def _find_http_api(command: str, clients: ClusterClients) -> str:

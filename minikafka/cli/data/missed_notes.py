@@ -14,22 +14,19 @@ _NOTES_MAX = 10
 
 def mention_missed_records(
     api: ApiClient, options: Sequence[str], *, group: str | None = None, topic: str | None = None
-) -> Sequence[str]:
+) -> None:
     """Name the groups that have missed records, with the causes and the command that lists them.
 
     Args:
         options: the words with which that command finds the same cluster.
         group, topic: None for all.
-
-    Returns:
-        The sentences about missed records, as the cluster has worded them.
     """
     query = "" if group is None else f"?{urlencode({'group': group}, errors='surrogateescape')}"
     try:
         answer = api.get(f"/v1/groups/missed-totals{query}")
     except Unavailable as error:
         print_to_stderr(f"Whether a group has missed records is unknown: {error}")
-        return []
+        return
     if offline := [name for name in answer.get("offline", ()) if topic in (None, name.rpartition("-")[0])]:
         print_to_stderr(f"Missed records are unknown in {name_some(offline)}, for lack of a running leader.")
     # `lost` without a group reports only what is certain.
@@ -39,7 +36,7 @@ def mention_missed_records(
         if doubt["uncertainty"]:
             print_to_stderr(escape_control_characters(f"Missed records are uncertain: {doubt['uncertainty']}."))
     if not totals:
-        return []
+        return
     if is_stdout_terminal():
         show_text("")
     for _, text in totals[:_NOTES_MAX]:
@@ -50,7 +47,6 @@ def mention_missed_records(
     name = totals[0][0] if totals[0][0].isprintable() else "NAME"
     words = ["minikafka", "lost", *filter(None, [topic]), "--group", name, *options]
     show_note(f"To list the missed records, run: {join_shell_command(words)}")
-    return [text for _, text in totals[:_NOTES_MAX]]
 
 
 def show_note(text: str) -> None:

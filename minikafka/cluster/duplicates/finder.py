@@ -4,13 +4,8 @@ from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from operator import attrgetter
 
-from minikafka.cluster.duplicates.duplicate import (
-    SENT_AGAIN_CAUSE,
-    UNKNOWN_CAUSE,
-    Duplicate,
-    DuplicateReason,
-    describe_cause,
-)
+from minikafka.cluster.duplicates.duplicate import Duplicate, DuplicateReason
+from minikafka.cluster.duplicates.repetition import Repetition, describe_repetition
 from minikafka.cluster.duplicates.write_index import StoredWrite, WriteIndex
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.records.batch import crc32c
@@ -104,14 +99,13 @@ def _in_order_of_writes(candidates: _Candidates, records: Sequence[Record]) -> I
 
 
 def _explain(earlier: StoredWrite | None, own: StoredWrite | None) -> tuple[StoredWrite | None, DuplicateReason, str]:
-    if earlier is None:
-        return None, "unknown", UNKNOWN_CAUSE
-    if own is not None and _went_elsewhere_before_retry(own, earlier):
-        earlier = earlier._replace(last_attempt=earlier.write, trouble=earlier.first_trouble or earlier.trouble)
-    blamed = own if earlier.trouble is None and own is not None and _was_sent_before(own, earlier) else earlier
-    if blamed.trouble is None:
-        return blamed, "sent-again", SENT_AGAIN_CAUSE
-    return blamed, blamed.trouble, describe_cause(blamed.last_attempt, blamed.trouble)
+    blamed = earlier
+    if earlier is not None and own is not None:
+        if _went_elsewhere_before_retry(own, earlier):
+            earlier = earlier._replace(last_attempt=earlier.write, trouble=earlier.first_trouble or earlier.trouble)
+        blamed = own if earlier.trouble is None and _was_sent_before(own, earlier) else earlier
+    repetition = Repetition.between(blamed, own)
+    return blamed, repetition.reason, describe_repetition(repetition)
 
 
 def _went_elsewhere_before_retry(copy: StoredWrite, earlier: StoredWrite) -> bool:

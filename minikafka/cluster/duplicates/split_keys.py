@@ -28,7 +28,7 @@ class SplitKeys(NamedTuple):
     Args:
         keys: the placements of each.
         counts: the former numbers of partitions, if these explain it.
-        hashes: the clients that follow each partitioner; None stands for no known one.
+        hashes: the clients that follow each partitioner; None stands for any other placement, or too few keys to tell.
     """
 
     reason: Literal["partitions", "hashes", "none"]
@@ -62,12 +62,12 @@ def explain_split_keys(placements: Iterable[Placement], count: int, former_count
         for each in own:
             by_client[each.client_id].append(each)
     fits = {client: _fits(own[:_JUDGED_MAX], count, former_counts) for client, own in by_client.items()}
-    is_evident = {client: _is_evident(len(own), 1, count) for client, own in by_client.items()}
+    counts = {client: len(own) for client, own in by_client.items()}
     found: dict[str, SplitKeys] = {}
     mixed = _mixed_hashes([*own for own in list(split.values())[:_JUDGED_MAX]], count)
     for key, own in split.items():
         clients = tuple(dict.fromkeys(each.client_id for each in own))
-        explanation = _explain(clients, fits, is_evident, mixed)
+        explanation = _explain(clients, fits, counts, count, mixed)
         keys = found.setdefault(explanation.reason, explanation).keys
         assert isinstance(keys, dict)
         keys[key] = own
@@ -77,7 +77,8 @@ def explain_split_keys(placements: Iterable[Placement], count: int, former_count
 def _explain(
     clients: Sequence[str | None],
     fits: Mapping[str | None, Sequence[_Fit]],
-    is_evident: Mapping[str | None, bool],
+    placement_counts: Mapping[str | None, int],
+    count: int,
     mixed: Mapping[str | None, Sequence[str | None]],
 ) -> SplitKeys:
     for name in PARTITIONERS:
@@ -85,10 +86,14 @@ def _explain(
         if len(own) == len(clients):
             return SplitKeys("partitions", {}, counts=sorted({*fit.counts for fit in own}))
     hashed = [client for client in clients if fits[client]]
-    if len(hashed) == len(clients) or (not mixed and any(is_evident[client] for client in hashed)):
+    evident = [client for client in hashed if _is_evident(placement_counts[client], 1, count)]
+    if not evident and len(hashed) == len(clients):  # the clients may be evident together
+        total, tries = sum(placement_counts[client] for client in clients), len(PARTITIONERS) ** (len(clients) - 1)
+        evident = hashed if _is_evident(total, 1, count, tries) else []
+    if evident and (len(hashed) == len(clients) or not mixed):
         hashes: dict[str | None, list[str | None]] = {}
         for client in clients:
-            hashes.setdefault(fits[client][0].name if fits[client] else None, []).append(client)
+            hashes.setdefault(fits[client][0].name if client in evident else None, []).append(client)
         return SplitKeys("hashes", {}, hashes=hashes)
     return SplitKeys("hashes" if mixed else "none", {}, hashes=mixed)
 

@@ -36,7 +36,7 @@ from minikafka.cluster.remote.remote_groups import SETTLE_S, SeenSubscriptions, 
 from minikafka.cluster.remote.remote_overview import read_overview, read_quorum
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.remote.surveyed_cluster import SurveyedCluster
-from minikafka.cluster.reports.summary import format_cluster_summary
+from minikafka.cluster.reports.state_report import format_cluster_summary
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.security.client_settings import ClientLibrary, ConnectionDetails, client_settings
@@ -389,8 +389,8 @@ class ExistingCluster:
             try:
                 groups = self._groups_created_by_test()
             except (KafkaError, ConnectionLost) as error:
-                return format_cluster_summary(overview, (), RecordCounter(self._reader), error)
-            return format_cluster_summary(overview, groups, RecordCounter(self._reader))
+                return "\n".join(format_cluster_summary(overview, (), RecordCounter(self._reader), error))
+            return "\n".join(format_cluster_summary(overview, groups, RecordCounter(self._reader)))
         except ConnectionLost as error:
             return f"topics and groups are unknown: {error}"
 

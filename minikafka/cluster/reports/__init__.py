@@ -1,13 +1,18 @@
 """Explains the state of a cluster to people, in the summary that failed waits and failed tests show.
 
-A report reads the facts that `waits/`, `missed/`, `losses/` and the history of clients provide, and infers nothing of its
-own. To add an explanation, write a function that returns lines, mark a likely cause as a `Cause` with the groups that it
-concerns, and call the function in `explanation.py`.
+    the cluster's facts --rules--> findings --select, sort--> findings --a client's profile--> text
 
-    the whole summary      reports.py, findings.py
-    topics and groups      state_report.py, summary.py, member_report.py, unreadable_records.py
-    causes and clients     explanation.py, likely_causes.py, missed_report.py, client_report.py, group_starts.py,
-                           connection_activity.py
-    repeats and order      duplicate_report.py, repeated_delivery.py, key_report.py
-    words of cures         departure_words.py, client_spelling.py
+A finding is a value, and only `findings/` writes its English. To add a likely cause, add one function to a module of
+`causes/`, whose docstring has the rules for it. The other lines of the summary describe the state, and judge nothing.
+
+Where to find the code
+----------------------
+
+    summary.py            puts the parts together; start here
+    reports.py            the public method
+    causes/               the rules
+    what rules read       facts.py, connection_activity.py, repeated_delivery.py, repeated_writes.py,
+                          failed_requests.py, key_samples.py
+    the state             state_report.py, unreadable_records.py, client_report.py, group_starts.py, event_report.py
+    shared wording        departure_words.py, missed_report.py
 """

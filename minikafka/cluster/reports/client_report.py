@@ -1,17 +1,16 @@
 """The lines of a report that say what each client did, and whether it is still connected."""
 
 from collections import defaultdict
-from collections.abc import Container, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Hashable, Iterator, Sequence
 from typing import NamedTuple, TypeAlias
 
-from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import MemberKey, Membership, Reading
+from minikafka.broker.clients.handovers import CLOSING_MS
 from minikafka.broker.net.connection_log import was_closed_by_client
-from minikafka.broker.requests.request_log import RecordedRequest
-from minikafka.cluster.local_requests import CLIENT_ID
+from minikafka.cluster.local_requests import CLIENT_ID, HTTP_CLIENT_ID
 from minikafka.cluster.reports.connection_activity import ConnectionActivity
-from minikafka.cluster.reports.summary import Cause, Omitted
-from minikafka.core.base.errors import ErrorCode
+from minikafka.cluster.reports.facts import Facts
+from minikafka.core.base.events import RebalanceStarted
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, name_some, short_member_id
 
@@ -23,12 +22,6 @@ _REMOVALS = {
     "session_timeout": "was removed from the group because its heartbeats stopped",
     "rebalance_timeout": "was removed from the group because it did not finish a rebalance in time",
 }
-_APIS_WITH_ERRORS = (
-    *("Produce", "InitProducerId", "AddPartitionsToTxn", "TxnOffsetCommit", "EndTxn", "Fetch", "OffsetCommit"),
-    *("JoinGroup", "SyncGroup", "Heartbeat", "ConsumerGroupHeartbeat"),
-)
-# Each member of a classic group gets these errors, and continues.
-_USUAL = (ErrorCode.MEMBER_ID_REQUIRED, ErrorCode.REBALANCE_IN_PROGRESS)
 
 
 class _Line(NamedTuple):
@@ -40,26 +33,26 @@ class _Line(NamedTuple):
     text: str
 
 
+class _State(NamedTuple):
+    """The state of a client's connections, and why a broker or a fault has caused it."""
+
+    name: str
+    reason: str = ""
+
+
 class ClientReport:
     """Describes the clients of a cluster.
 
     Args:
-        members: the current members of all groups.
-        removals: for former members, the reason of the rebalance that they have caused last.
-        now_ms: the steady time.
+        shown_reasons: the reasons for closed connections that the reader has seen already.
     """
 
-    def __init__(
-        self,
-        clients: Sequence[Client],
-        starts: Iterable[Claim],
-        members: Container[MemberKey],
-        removals: Mapping[MemberKey, str],
-        now_ms: int,
-    ) -> None:
-        self._now_ms = now_ms
-        self._members = members
-        self._removals = removals
+    def __init__(self, facts: Facts, shown_reasons: Container[str]) -> None:
+        clients, starts = facts.clients, facts.starts
+        self._now_ms = facts.steady_ms
+        self._shown_reasons = shown_reasons
+        self._members = _find_current_members(facts)
+        self._removals = {(event.group, event.member_id): event.reason for event in facts.events(RebalanceStarted)}
         self._resumed = {
             reading
             for claim in starts
@@ -87,7 +80,7 @@ class ClientReport:
         hidden = lines[lines_max - 1 :]
         connected = sum(not line.is_disconnected for line in hidden)
         rest = f"… {len(hidden)} more lines about clients, {connected} of them connected"
-        return [*(line.text for line in lines[: lines_max - 1]), Omitted(rest, [line.text for line in hidden])]
+        return [*(line.text for line in lines[: lines_max - 1]), rest]
 
     def _describe_all(self) -> Iterator[_Line]:
         alike: defaultdict[Hashable, list[list[ConnectionActivity]]] = defaultdict(list)
@@ -134,11 +127,7 @@ class ClientReport:
             facts += [] if any(each.facts.is_share_consumer for each in client) else ["completed no OffsetCommit"]
         elif not facts:
             facts.append("completed no Produce")
-        line = _line(client, role, "; ".join(facts), is_idle=False)
-        was_removed = any(fact in _REMOVALS.values() for fact in facts)
-        if was_removed or _describe_last_errors(client):
-            return line._replace(text=Cause(line.text, *_groups_used_by(client)))
-        return line
+        return self._line(client, role, "; ".join(facts), is_idle=False)
 
     def _describe_idle(self, connections: Sequence[ConnectionActivity]) -> Iterator[_Line]:
         """Describe the connections of one client id that have only prepared for work, if that can matter."""
@@ -162,7 +151,7 @@ class ClientReport:
                 continue  # most clients have further connections, for metadata
             else:
                 fact = "completed no Produce or Fetch"
-            yield _line(alike, _name_connections(alike), fact, is_idle=not unused)
+            yield self._line(alike, _name_connections(alike), fact, is_idle=not unused)
 
     def _facts(self, client: Client) -> list[str]:
         facts = []
@@ -175,7 +164,7 @@ class ClientReport:
             facts += self._describe_fetches(client)
         facts += self._describe_commits(client)
         facts += self._describe_departures(client)
-        return facts + list(_describe_last_errors(client))
+        return facts
 
     def _describe_fetches(self, client: Client) -> list[str]:
         places: defaultdict[str, list[str]] = defaultdict(list)
@@ -196,7 +185,8 @@ class ClientReport:
             *each.last_requests["Fetch"].topics for each in client if not places and "Fetch" in each.last_requests
         ]
         return [
-            f"fetched {name_some(names)}{outcome}" for outcome, names in ({"": others} if others else places).items()
+            f"fetched {name_some(list(dict.fromkeys(names)))}{outcome}"
+            for outcome, names in ({"": others} if others else places).items()
         ]
 
     def _has_skipped(self, reading: Reading) -> bool:
@@ -226,9 +216,11 @@ class ClientReport:
                 fact = f"left the group, with the reason {membership.leave_reason!r}"
             elif membership.leave_reason is not None:
                 fact = "left the group"
-                if membership.tenure is not None and membership.tenure.has_exceeded_poll_interval(self._now_ms):
-                    fact += " after it had held records for its max.poll.interval.ms"
-                elif not is_last or any(connection.is_open for connection in client):
+                tenure = membership.tenure
+                may_be_closing = tenure is not None and self._now_ms - tenure.departed_ms <= CLOSING_MS
+                if tenure is not None and tenure.has_exceeded_poll_interval(self._now_ms):
+                    fact += " after it had held records for its rebalance timeout"
+                elif not is_last or (not may_be_closing and any(connection.is_open for connection in client)):
                     fact += " but stayed connected, as a consumer does if it unsubscribes or stops polling"
             elif key in self._members:
                 continue
@@ -236,26 +228,41 @@ class ClientReport:
                 fact = _REMOVALS.get(self._removals.get(key, ""), "is no longer in the group")
             yield fact if is_last else f"earlier, as member {short_member_id(key[1])}, {fact}"
 
+    def _line(self, connections: Client, role: str, facts: str, *, is_idle: bool) -> _Line:
+        client_id = connections[0].client_id
+        name = "with an unknown id" if client_id is None else client_id or "without an id"
+        is_connected = any(connection.is_open for connection in connections)
+        if connections[0].id:
+            text = f"client {name}, {role} ({self._describe_state(_find_state(connections))}): {facts}"
+        elif client_id == HTTP_CLIENT_ID:
+            text = f"an HTTP client: {facts}"
+        else:
+            text = f"client {name} (a call in this process, without a connection): {facts}"
+        return _Line(is_idle, not is_connected, -connections[-1].id, text)
 
-def _line(connections: Client, role: str, facts: str, *, is_idle: bool) -> _Line:
-    client_id = connections[0].client_id
-    name = "with an unknown id" if client_id is None else client_id or "without an id"
-    is_connected = any(connection.is_open for connection in connections)
-    if connections[0].id:
-        text = f"client {name}, {role} ({_describe_state(connections)}): {facts}"
-    else:
-        text = f"client {name} (a call in this process, without a connection): {facts}"
-    return _Line(is_idle, not is_connected, -connections[-1].id, text)
+    def _describe_state(self, state: _State) -> str:
+        if state.name == "silent":
+            return f"connected, but silent: {state.reason}"
+        if state.name == "open" or not state.reason:
+            return "connected" if state.name == "open" else "disconnected"
+        return "disconnected, see above" if state.reason in self._shown_reasons else f"disconnected: {state.reason}"
 
 
-def _describe_state(connections: Client) -> str:
+def _find_current_members(facts: Facts) -> set[MemberKey]:
+    runners = (*node.broker.groups.all_runners() for node in facts.brokers.nodes.values())
+    members = {*runner.coordinator.group_and_member_ids() for runner in runners}
+    # A member whose coordinator is down or loading has not been removed.
+    return members | {key for key, _ in facts.brokers.clients.members() if facts.known.runner_of(key[0]) is None}
+
+
+def _find_state(connections: Client) -> _State:
     records = [connection.record for connection in connections if connection.record is not None]
     if any(record.state == "open" for record in records):
-        return "connected"
+        return _State("open")
     if silent := [record for record in records if record.state == "silent"]:
-        return f"connected, but silent: {silent[-1].reason}"
+        return _State("silent", silent[-1].reason)
     last = max(records, key=lambda record: record.closed_ms or 0, default=None)
-    return "disconnected" if last is None or was_closed_by_client(last) else f"disconnected: {last.reason}"
+    return _State("closed", "" if last is None or was_closed_by_client(last) else last.reason)
 
 
 def _name_connections(connections: Client) -> str:
@@ -267,12 +274,11 @@ def _likeness(connection: ConnectionActivity) -> Hashable:
     """Return a value that is equal for connections that can share a line."""
     return (
         connection.client_id,
-        _describe_state([connection]),
+        _find_state([connection]),
         frozenset(connection.written_topics),
         frozenset(partition.topic for partition in connection.fetched),
         frozenset(connection.commits),
         connection.facts.is_read_committed,
-        tuple(_describe_last_errors([connection])),
     )
 
 
@@ -292,15 +298,6 @@ def _add_to_disjoint_list(lists: list[list[ConnectionActivity]], connection: Con
         lists.append([connection])
 
 
-def _groups_used_by(client: Client) -> Iterator[str | None]:
-    """Yield the groups of a client, including one that has refused it."""
-    for connection in client:
-        yield from (group for group, _ in connection.memberships)
-        yield from connection.commits
-        requests = (each.request for api, each in connection.last_requests.items() if api in _APIS_WITH_ERRORS)
-        yield from (getattr(request, "group_id", None) for request in requests)
-
-
 def _topics_used_by(connection: ConnectionActivity) -> Iterator[str]:
     yield from connection.written_topics
     yield from (partition.topic for partition in connection.fetched)
@@ -313,21 +310,3 @@ def _describe_offsets(partition: TopicPartition, reading: Reading | None, refuse
     if refused_offset is not None:
         text += f" (offset {refused_offset} was out of range)"
     return text
-
-
-def _describe_last_errors(client: Client) -> list[str]:
-    last = {api: request for connection in client for api, request in connection.last_requests.items()}
-    facts = [
-        f"its last {api} failed with {name_some(names)}{_describe_offer(last[api])}"
-        for api in _APIS_WITH_ERRORS
-        if api in last and (names := [code.name for code in last[api].errors if code not in _USUAL])
-    ]
-    return facts[:_FACTS_MAX]
-
-
-def _describe_offer(request: RecordedRequest) -> str:
-    """Name the assignors of a consumer that its group has refused because of them."""
-    if request.api != "JoinGroup" or ErrorCode.INCONSISTENT_GROUP_PROTOCOL not in request.errors:
-        return ""
-    names = name_some([protocol.name for protocol in request.request.protocols]) or "no assignor"
-    return f": it offered {names}, which does not match the members of group {request.request.group_id}"

@@ -30,6 +30,7 @@ class ConnectionActivity:
         record: None within this process.
         facts: its entry in the history.
         last_requests: the last request of each API that has got its response.
+        fetched, awaited: the partitions that it has fetched, and those of a fetch that is waiting for records.
     """
 
     def __init__(
@@ -41,10 +42,24 @@ class ConnectionActivity:
         self.facts = facts
         self.memberships = facts.memberships
         self.readings = facts.partitions
-        requests = (RecordedRequest(Exchange(*each), topic_names.get) for each in facts.last_exchanges.values())
-        self.last_requests = {request.api: request for request in requests}
+        exchanges = map(Exchange._make, facts.last_exchanges.values())
+        requests = [(RecordedRequest(each, topic_names.get), (each.time_ms, each.number)) for each in exchanges]
+        self.last_requests = {request.api: request for request, _ in requests}
+        self._orders = {request.api: order for request, order in requests}
         self.written_topics = [topic_names.get(each, str(each)) for each in facts.written_topics]
-        self.fetched = [fetch.partition for fetch in facts.last_fetches(topic_names)]
+        fetches = list(facts.last_fetches(topic_names))
+        self.fetched = [fetch.partition for fetch in fetches]
+        self.awaited = [fetch.partition for fetch in fetches if fetch.is_waiting]
+
+    def order_of(self, api: str) -> tuple[int, int]:
+        """Return a value by which the last request of an API sorts among those of all connections."""
+        return self._orders[api]
+
+    @property
+    def software_name(self) -> str | None:
+        """The name of the client's library, if it has sent one (KIP-511)."""
+        request = self.last_requests.get("ApiVersions")
+        return None if request is None else getattr(request.request, "client_software_name", None) or None
 
     @property
     def is_open(self) -> bool:

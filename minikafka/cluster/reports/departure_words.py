@@ -1,47 +1,33 @@
-"""The causes and cures of records that a group is sent again, in the words of the summary and of `trace`."""
+"""What the brokers have seen of a member's departure and of an offset that went back, for the summary and `trace`."""
 
-from minikafka.broker.clients.handovers import Rewind
-from minikafka.core.base.words import format_client, format_member
+from string.templatelib import Template
 
-_TOLERATE = "make the handler idempotent"
-DEPARTURES = {
-    "killed": (
-        "disconnected without leaving the group, as a killed process does",
-        f"Close the consumer before it exits, or {_TOLERATE}",
-    ),
-    "slow": (
-        "took longer than max.poll.interval.ms for the records of one poll",
-        "Raise max.poll.interval.ms, or take fewer records in one poll",
-    ),
-    "silent": (
-        "stayed connected, but sent no heartbeat until its session expired",
-        "If a slow handler blocks the heartbeats, send them from the handler, or raise session.timeout.ms",
-    ),
-    "unreachable": (
-        "lost contact with the coordinator until its session expired",
-        f"Raise session.timeout.ms, or {_TOLERATE}",
-    ),
-    "late": ("was removed, because it did not take part in a rebalance in time", "Poll more often"),
-    "uncommitted": ("left the group without a commit", "Commit after processing, and before closing the consumer"),
-    "low": (
-        "had committed the offset of its last record, which is one too low, as at every handover",
-        "Commit that offset plus 1",
-    ),
-}
-_IN_ORDER = "Commit only for partitions that are still assigned, and never below an earlier commit"
+from minikafka.advice.reasons import DEPARTURES, DepartureReason
+from minikafka.broker.clients.handovers import Rewind, Tenure
+from minikafka.cluster.findings.sentences import Client, Member
 
 
-def explain_rewind(rewind: Rewind) -> tuple[str, str]:
-    """Return why an offset went back, and the cure."""
-    change, committer = f"the committed offset went back from {rewind.previous} to {rewind.offset}", rewind.committer
+def state_departure(reason: DepartureReason, tenure: Tenure) -> Template:
+    """Return a predicate whose subject is the member."""
+    if reason == "killed" and tenure.is_static:
+        return t"disconnected without leaving the group, as a static member does whether it is closed or killed"
+    if reason == "late" or (reason == "slow" and not tenure.leave_reason):
+        # Most clients send max.poll.interval.ms as this timeout, but aiokafka has a setting for it.
+        timeout = t"its rebalance timeout of {tenure.rebalance_timeout_ms / 1000:g} s"
+        if reason == "late":
+            return t"was removed, because it did not take part in a rebalance within {timeout}"
+        return t"left the group after it had held uncommitted records for {timeout}"
+    return t"{DEPARTURES[reason].words}"
+
+
+def state_rewind(rewind: Rewind) -> Template:
+    """Return a clause that says how an offset went back."""
+    change, committer = t"the committed offset went back from {rewind.previous} to {rewind.offset}", rewind.committer
     if rewind.kind == "lost":
-        return f"{change}, because a new coordinator lacked the last commit", f"To tolerate that, {_TOLERATE}"
+        return t"{change}, because a new coordinator lacked the last commit"
     if rewind.kind == "reset":
-        return f"{change}, because {format_client(committer.client_id)} reset it", f"For a replay, {_TOLERATE}"
-    name = f"a transaction of {format_client(committer.client_id)}"
+        return t"{change}, because {Client(committer.client_id)} reset it"
+    name = t"a transaction of {Client(committer.client_id)}"
     if committer.member_id:
-        name = f"member {format_member(committer.client_id, committer.member_id)}"
-    return (
-        f"{change}, by a commit of {name}{'' if committer.has_partition else ', which no longer had the partition'}",
-        _IN_ORDER,
-    )
+        name = t"member {Member(committer.client_id, committer.member_id)}"
+    return t"{change}, by a commit of {name}{'' if committer.has_partition else ', which no longer had the partition'}"

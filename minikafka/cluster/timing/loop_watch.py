@@ -37,6 +37,8 @@ STUCK_S = 5.0
 BUSY_S = 30.0
 """It is also reported after so long without a turn, because an endless loop has several lines."""
 
+BLOCKING_ADVICE = "A blocking client needs the fixture `kafka`, minikafka.Cluster or asyncio.to_thread"
+
 _JOIN_S = 5.0
 
 logger = BrokerLogger(__name__)
@@ -47,6 +49,7 @@ class LoopWatch:
 
     Attributes:
         time: the clock and the timers for the brokers.
+        longest: the seconds and the source line of the call that has blocked the loop for the longest time.
     """
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
@@ -57,7 +60,7 @@ class LoopWatch:
         self._loop_thread = thread_id()
         self._process_id = os.getpid()
         self._is_answered = True
-        self._longest: tuple[float, str] | None = None
+        self.longest: tuple[float, str] | None = None
         self._closed = Latch()
         self._thread: SystemThread | None = None
         self._is_shared = is_applications_loop(loop)
@@ -82,13 +85,10 @@ class LoopWatch:
 
     def describe_longest_blocking_call(self) -> str | None:
         """Describe the call that has blocked the loop for the longest time, or return None."""
-        if self._longest is None:
+        if self.longest is None:
             return None
-        seconds, line = self._longest
-        return (
-            f"the event loop of the brokers was blocked for {seconds:.0f} s by {line}\n"
-            "  A blocking client needs the fixture `kafka`, minikafka.Cluster or asyncio.to_thread."
-        )
+        seconds, line = self.longest
+        return f"the event loop of the brokers was blocked for {seconds:.0f} s by {line}\n  {BLOCKING_ADVICE}."
 
     def _watch_for_blocking_calls(self) -> None:
         # The pauses are added up, because a clock would also count those of the whole process.
@@ -150,9 +150,9 @@ class LoopWatch:
         self.time.run_overdue_timers()
 
     def _record_blocking_call(self, seconds: float, line: str) -> None:
-        before_s = 0.0 if self._longest is None else self._longest[0]
+        before_s = 0.0 if self.longest is None else self.longest[0]
         if seconds >= BLOCKED_S and seconds > before_s:
-            self._longest = seconds, line
+            self.longest = seconds, line
             if before_s < LOGGED_S <= seconds:
                 report_stall(logger, str(self.describe_longest_blocking_call()))
 

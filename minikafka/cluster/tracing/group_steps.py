@@ -2,20 +2,22 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from string.templatelib import Template
 from typing import NamedTuple
 
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.stints import Stint
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.findings.sentences import Client, Member
 from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
 from minikafka.cluster.missed.missed_range import MissedRange
-from minikafka.cluster.reports.departure_words import DEPARTURES, explain_rewind
+from minikafka.cluster.reports.departure_words import state_departure, state_rewind
+from minikafka.cluster.reports.repeated_delivery import reason_of_departure
 from minikafka.cluster.waits.group_misses import GroupMisses, find_misses
 from minikafka.cluster.waits.group_view import Group, read_group
 from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.steps import Steps
-from minikafka.core.base.words import format_client, format_count, format_member, name_some
 lazy from minikafka.cluster.tracing.search import Match
 lazy from minikafka.cluster.tracing.write_steps import State
 
@@ -38,41 +40,41 @@ class GroupSteps:
         self._ledger = brokers.clients.ledger
         self._facts: dict[str, _Facts] = {}
 
-    def sentences(self, match: Match, state: State) -> Steps[list[str]]:
-        """Return the sentences of all groups that read the record's partition."""
+    def steps(self, match: Match, state: State) -> Steps[list[Template]]:
+        """Return the steps in all groups that read the record's partition."""
         key, ledger = (match.topic_id, match.partition.partition), self._ledger
         readers = ledger.readers_of(match.topic_id, match.partition)
         names = [name for name in ledger.groups if name in readers] if len(readers) > GROUPS_MAX else list(readers)
-        lines: list[str] = []
+        lines: list[Template] = []
         for name in sorted(names[-GROUPS_MAX:]):
             if name in ledger.groups:
                 lines += self._of_group(name, ledger.groups[name].progress.get(key), match, state)
             yield
         if others := names[:-GROUPS_MAX]:
-            lines.append(f"(left out: {format_count(len(others), 'group')} that {_were(others)} used less recently)")
+            lines.append(t"(left out: {len(others):group} that {_were(others)} used less recently)")
         if clients := self._clients_without_group(match, is_aborted=state == "aborted"):
-            lines.append(f"sent to {name_some(clients)}, without a known group")
+            lines.append(t"sent to {clients}, without a known group")
         if forgotten := list(ledger.forgotten):
-            lines.append(f"the cluster has dropped the history of {name_some(forgotten)}, which may have been sent it")
+            lines.append(t"the cluster has dropped the history of {forgotten}, which may have been sent it")
         elif not (names or clients) and state == "readable":
-            lines.append("the cluster knows no group that reads it")
+            lines.append(t"the cluster knows no group that reads it")
         return lines
 
-    def _clients_without_group(self, match: Match, *, is_aborted: bool) -> list[str]:
+    def _clients_without_group(self, match: Match, *, is_aborted: bool) -> list[Client]:
         """A consumer with `assign()` shows its group only in its first commit."""
         piece = match.record.offset, match.record.offset + 1, match.epoch
         readers = (
-            format_client(each.connection.client_id)
+            Client(each.connection.client_id)
             for each in self._ledger.unowned_readings(match.topic_id, match.partition.partition)
             if not (each.sent().gaps_within(*piece) or (is_aborted and each.connection.is_read_committed))
         )
         return list(dict.fromkeys(readers))
 
-    def _of_group(self, name: str, progress: GroupProgress | None, match: Match, state: State) -> Iterator[str]:
-        group, misses = self._facts_of(name)
+    def _of_group(self, name: str, progress: GroupProgress | None, match: Match, state: State) -> Iterator[Template]:
+        group, _ = self._facts_of(name)
         offset = match.record.offset
         if group is not None and group.kind == "share":
-            yield f"share group {name} reads its topic, but the cluster does not follow the records of share groups"
+            yield t"share group {name} reads its topic, but the cluster does not follow the records of share groups"
             return
         trails = [] if progress is None else self._ledger.trails_of(progress)
         answers = [
@@ -84,24 +86,32 @@ class GroupSteps:
         yield from deliveries
         is_unseen = is_crowded or any(offset < each.known_from for each in trails)
         if is_unseen and not deliveries:
-            yield f"the cluster has no history of what it has sent to group {name} at this offset"
+            yield t"the cluster has no history of what it has sent to group {name} at this offset"
         if match.loss is not None and offset < match.loss[1].commits.get(name, 0):
-            yield f"group {name} had committed it before it was lost"
-        if state not in ("readable", "hidden", "held", "open"):
-            return
-        committed = None if group is None else group.committed.get(match.partition)
+            yield t"group {name} had committed it before it was lost"
+        if state in ("readable", "hidden", "held", "open"):
+            yield self._describe_commit(name, progress, match, may_be_sent=bool(deliveries) or is_unseen)
+
+    def _describe_commit(
+        self, name: str, progress: GroupProgress | None, match: Match, *, may_be_sent: bool
+    ) -> Template:
+        group, misses = self._facts_of(name)
         if missed := _range_with(match, misses.certain):
-            yield f"group {name} has missed the records at this offset: {missed.cause}"
-        elif missed := _range_with(match, misses.uncertain):
-            yield f"group {name} may have missed it: {misses.describe_uncertainty()}"
-        elif group is None:
-            yield f"the coordinator of group {name} is unavailable, so its commit is unknown"
-        elif committed is not None and offset < committed:
-            yield f"group {name} has committed it, and continues at offset {committed}"
-        elif deliveries or is_unseen:
-            yield f"group {name} has not committed it"
-        else:
-            yield f"still waiting for group {name}, which {'was not sent it yet' if group.members else 'has no members'}"
+            return t"group {name} has missed the records at this offset: {missed.cause}"
+        if _range_with(match, misses.uncertain):
+            return t"group {name} may have missed it: {misses.describe_uncertainty()}"
+        if group is None:
+            return t"the coordinator of group {name} is unavailable, so its commit is unknown"
+        offset, committed = match.record.offset, group.committed.get(match.partition)
+        if committed is not None and offset < committed:
+            return t"group {name} has committed it, and continues at offset {committed}"
+        # The history also follows the commit of an open transaction.
+        is_settled = progress is not None and not progress.before_transactions
+        if committed is None and progress is not None and is_settled and offset < (progress.committed or 0):
+            return t"group {name} had committed it, but its offset has since expired or was deleted"
+        if may_be_sent:
+            return t"group {name} has not committed it"
+        return t"still waiting for group {name}, which {'was not sent it yet' if group.members else 'has no members'}"
 
     def _facts_of(self, name: str) -> _Facts:
         if name not in self._facts:
@@ -111,42 +121,44 @@ class GroupSteps:
             self._facts[name] = _Facts(group, find_misses(self._brokers, name, REPORT_BYTES_MAX))
         return self._facts[name]
 
-    def _describe_deliveries(self, name: str, answers: Sequence[Sequence[Stint]], *, is_crowded: bool) -> Iterator[str]:
+    def _describe_deliveries(
+        self, name: str, answers: Sequence[Sequence[Stint]], *, is_crowded: bool
+    ) -> Iterator[Template]:
         """Describe the stints of all possible trails. One is certain if each trail has it."""
         stints = max(answers, key=len, default=())
-        others = {_name(stint): stint for answer in answers for stint in answer}
-        stints = [*stints, *(stint for own, stint in others.items() if own not in map(_name, stints))]
+        others = {_receiver_of(stint): stint for answer in answers for stint in answer}
+        stints = [*stints, *(stint for own, stint in others.items() if own not in map(_receiver_of, stints))]
         is_repeat = False
-        for stint, following in zip(stints, [*stints[1:], None], strict=False):
-            times = sum(_name(each) == _name(stint) for each in stints[: stints.index(stint) + 1])
+        for index, (stint, following) in enumerate(zip(stints, [*stints[1:], None], strict=False)):
+            receiver = _receiver_of(stint)
+            times = sum(_receiver_of(each) == receiver for each in stints[: index + 1])
             is_sure = not is_crowded and all(
-                sum(_name(each) == _name(stint) for each in own) >= times for own in answers
+                sum(_receiver_of(each) == receiver for each in own) >= times for own in answers
             )
-            verb = ("sent" if is_sure else "may have been sent") + " again" * is_repeat
-            sentence = f"{verb} to group {name}, {_name(stint)}"
+            step = (
+                t"{'sent' if is_sure else 'may have been sent'}{' again' * is_repeat} to group {name}, {_name(stint)}"
+            )
             if is_repeat and stint.has_sought:
-                sentence += ", which went back behind the committed offset"
+                step += t", which went back behind the committed offset"
+            elif is_repeat and stint.follows_rebalance:
+                step += t", which had not committed it before a rebalance"
             elif is_repeat and stint.rewind is not None:
-                sentence += f", after {explain_rewind(stint.rewind)[0]}"
-            if not is_sure:
-                sentence += "; several connections have its client id"
-            yield sentence
+                step += t", after {state_rewind(stint.rewind)}"
+            yield step if is_sure else t"{step}; several connections have its client id"
             if is_sure and following is not None and (departure := self._describe_departure(stint, following)):
                 yield departure
             is_repeat |= is_sure
 
-    def _describe_departure(self, stint: Stint, following: Stint) -> str | None:
+    def _describe_departure(self, stint: Stint, following: Stint) -> Template | None:
         tenure = stint.tenure
         if tenure is None or following.tenure is tenure or following.rewind is not None or following.has_sought:
             return None
         if tenure.departure is None or tenure.departed_ms > following.began_ms:
-            return f"{_name(stint)} lost the partition before it had committed the record"
-        why: str = tenure.departure
-        if tenure.has_exceeded_poll_interval(self._brokers.hosting.clock.unadvanced_monotonic_ms()):
-            why = "slow"
-        elif why == "left":
-            return f"{_name(stint)} left the group before it had committed the record"
-        return f"{_name(stint)} {DEPARTURES[why][0]}; it had not committed the record"
+            return t"{_name(stint)} lost the partition before it had committed the record"
+        reason = reason_of_departure(tenure, self._brokers.hosting.clock.unadvanced_monotonic_ms())
+        if reason is None:
+            return t"{_name(stint)} left the group before it had committed the record"
+        return t"{_name(stint)} {state_departure(reason, tenure)}; it had not committed the record"
 
 
 def _was_sent(stint: Stint, match: Match, *, is_aborted: bool) -> bool:
@@ -155,10 +167,15 @@ def _was_sent(stint: Stint, match: Match, *, is_aborted: bool) -> bool:
     return not stint.sent.gaps_within(match.record.offset, match.record.offset + 1, match.epoch)
 
 
-def _name(stint: Stint) -> str:
+def _receiver_of(stint: Stint) -> Member | Client | None:
     if stint.tenure is not None:
-        return f"member {format_member(stint.tenure.client_id, stint.tenure.member_id)}"
-    return "an unknown member" if stint.consumer is None else format_client(stint.consumer.client_id)
+        return Member(stint.tenure.client_id, stint.tenure.member_id)
+    return None if stint.consumer is None else Client(stint.consumer.client_id)
+
+
+def _name(stint: Stint) -> Template:
+    receiver = _receiver_of(stint)
+    return t"member {receiver}" if isinstance(receiver, Member) else t"{receiver or 'an unknown member'}"
 
 
 def _range_with(match: Match, ranges: Sequence[MissedRange]) -> MissedRange | None:

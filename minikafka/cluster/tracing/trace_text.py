@@ -5,15 +5,16 @@ from datetime import UTC, datetime
 from typing import NamedTuple
 
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.findings.sentences import write_template
 from minikafka.cluster.tracing.group_steps import GroupSteps
 from minikafka.cluster.tracing.search import Match, Progress, Search
 from minikafka.cluster.tracing.wanted import Containing, Equal
-from minikafka.cluster.tracing.write_steps import duplicate_steps, state_of, write_steps
+from minikafka.cluster.tracing.write_steps import Step, duplicate_steps, state_of, write_steps
 from minikafka.cluster.views.fetched_records import delivered_records
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.steps import Steps
-from minikafka.core.base.story import Story, clip_text, format_timestamped_lines
+from minikafka.core.base.story import clip_text, format_timestamped_lines
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.metadata.names import is_internal_topic
 lazy from minikafka.cluster.tracing.schemas import Schemas
@@ -21,7 +22,7 @@ lazy from minikafka.cluster.tracing.schemas import Schemas
 _SCHEMAS_TOPIC = "_schemas"
 _GAPS_MAX = 10
 _SHOWN_CHARACTERS_MAX = 60
-_TIME_WIDTH = len("  12:00:03.120")
+_TIME_WIDTH = len("12:00:03.120")
 
 
 class Trace(NamedTuple):
@@ -46,10 +47,12 @@ def trace_text(
         search.schemas = yield from _read_schemas(search)
     yield from search.run(topics)
     if search.schemas is not None and search.schemas.failed:
-        count = format_count(search.schemas.failed, "key or value").replace("key or values", "keys or values")
+        count = "1 key or value" if search.schemas.failed == 1 else f"{search.schemas.failed:,} keys or values"
         search.gaps.insert(0, f"the JSON of {count} with a schema: {search.schemas.error}")
     histories = yield from _histories(search, search.matches)
-    lines = [line for match, own in zip(search.matches, histories, strict=True) for line in (_heading(match), *own)]
+    lines = [
+        line for match, own in zip(search.matches, histories, strict=True) for line in (_heading(match), *_format(own))
+    ]
     scope = f"{format_count(search.records, 'record')} of {topic or format_count(len(topics), 'topic')}"
     if not search.count:
         searched = " that could be searched" * bool(search.gaps)
@@ -83,10 +86,10 @@ def trace_offset(brokers: Brokers, partition: TopicPartition, offset: Offset) ->
     match = search.match_of(log, batches[0], record)
     yield from search.run([partition.topic])  # for its duplicates
     match = next((each for each in search.matches if each.place == match.place), match)
-    (lines,) = yield from _histories(search, [match])
+    (steps,) = yield from _histories(search, [match])
     if match not in search.matches:
-        lines += _format([(None, f"one of {search.count:,} records with this key and value")])
-    return "\n".join(escape_control_characters(line[2:]) for line in lines)
+        steps.append(Step(t"one of {search.count:record} with this key and value"))
+    return "\n".join(map(escape_control_characters, _format(steps, indent=0)))
 
 
 def _read_schemas(search: Search) -> Steps[Schemas | None]:
@@ -99,7 +102,7 @@ def _read_schemas(search: Search) -> Steps[Schemas | None]:
     return schemas
 
 
-def _histories(search: Search, shown: Sequence[Match]) -> Steps[list[list[str]]]:
+def _histories(search: Search, shown: Sequence[Match]) -> Steps[list[list[Step]]]:
     brokers, groups = search.brokers, GroupSteps(search.brokers)
     states = {each.place: state_of(brokers, each) for each in (*search.matches, *shown)}
     committed = [each for each in search.matches if states[each.place] in ("readable", "hidden", "held")]
@@ -107,15 +110,16 @@ def _histories(search: Search, shown: Sequence[Match]) -> Steps[list[list[str]]]
     histories = []
     for match in shown:
         state = states[match.place]
-        story = write_steps(brokers.clients.writes, search.writes[match.partition.topic], match, state)
-        story += [(None, text) for own, text in duplicates if own is match]
-        story += [(None, text) for text in (yield from groups.sentences(match, state))]
-        histories.append(_format(story))
+        steps = list(write_steps(brokers.clients.writes, search.writes[match.partition.topic], match, state))
+        steps += [step for own, step in duplicates if own is match]
+        steps += map(Step, (yield from groups.steps(match, state)))
+        histories.append(steps)
     return histories
 
 
-def _format(story: Story) -> list[str]:
-    return format_timestamped_lines(story, format_time=_format_time, width=_TIME_WIDTH)
+def _format(steps: Sequence[Step], indent: int = 2) -> list[str]:
+    story = [(step.at_s, write_template(step.evidence)) for step in steps]
+    return format_timestamped_lines(story, format_time=_format_time, width=indent + _TIME_WIDTH)
 
 
 def _format_time(seconds: float) -> str:

@@ -1,14 +1,15 @@
 """The steps of a record in its log: the write, its transaction, its loss and its duplicates."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Literal, TypeAlias
+from string.templatelib import Template
+from typing import Literal, NamedTuple, TypeAlias
 
 from minikafka.cluster.duplicates.finder import find_duplicates
 from minikafka.cluster.duplicates.write_index import WriteIndex
+from minikafka.cluster.findings.sentences import Client
+from minikafka.cluster.local_requests import HTTP_CLIENT_ID
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.story import Story
-from minikafka.core.base.words import format_client, name_some
 lazy from minikafka.broker.clients.write import Write
 lazy from minikafka.broker.clients.writes import WriteLedger
 lazy from minikafka.cluster.brokers import Brokers
@@ -28,6 +29,18 @@ _STATES: Mapping[State, str] = {
     "held": "a transaction's marker is held up, so a consumer with read_committed does not get it yet",
 }
 _RETRIES_MAX = 3
+
+
+class Step(NamedTuple):
+    """One event in the history of a record.
+
+    Args:
+        evidence: as in a finding of the summary, which `write_template` puts into words.
+        at_s: seconds since 1970, if the time is known.
+    """
+
+    evidence: Template
+    at_s: float | None = None
 
 
 def state_of(brokers: Brokers, match: Match) -> State:
@@ -69,60 +82,58 @@ def _state_of_replicated(committed: CommittedLog, log: PartitionLog, producer_id
     return "held" if committed.stable_end in committed.held else "hidden"
 
 
-def write_steps(ledger: WriteLedger, writes: WriteIndex, match: Match, state: State) -> Story:
-    """Return who has written a record, what the brokers have responded, and what has become of it."""
-    attempts = writes.attempts(match.topic_id, match.partition.partition, match.epoch, match.record.offset)
-    story: Story = [(None, "its write is older than the cluster's history, so its writer is unknown")]
-    if attempts:
+def write_steps(ledger: WriteLedger, writes: WriteIndex, match: Match, state: State) -> Iterator[Step]:
+    """Yield who has written a record, what the brokers have responded, and what has become of it."""
+    if attempts := writes.attempts(match.topic_id, match.partition.partition, match.epoch, match.record.offset):
         first, *retries = attempts
         acks = "all" if first.acks == -1 else first.acks
-        writer = f"written by {first.client_id or format_client(None)} with acks={acks}"
-        story = [(first.stored_ms / 1000, f"{writer}; {_describe_response(ledger, first)}")]
-        story += [(None, f"({len(retries) - _RETRIES_MAX} more retries)")] * (len(retries) > _RETRIES_MAX)
-        story += [
-            (each.stored_ms / 1000, f"its idempotent retry was not stored again; {_describe_response(ledger, each)}")
-            for each in retries[-_RETRIES_MAX:]
-        ]
+        writer = Client(first.client_id) if first.client_id in (None, "", HTTP_CLIENT_ID) else first.client_id
+        yield Step(t"written by {writer} with acks={acks}; {_describe_response(ledger, first)}", first.stored_ms / 1000)
+        if len(retries) > _RETRIES_MAX:
+            yield Step(t"({len(retries) - _RETRIES_MAX} more retries)")
+        for each in retries[-_RETRIES_MAX:]:
+            response = _describe_response(ledger, each)
+            yield Step(t"its idempotent retry was not stored again; {response}", each.stored_ms / 1000)
+    else:
+        yield Step(t"its write is older than the cluster's history, so its writer is unknown")
     if match.producer_id is not None and state in ("readable", "hidden", "held"):
-        story.append((None, "its transaction was committed"))
+        yield Step(t"its transaction was committed")
     if match.loss is not None:
         event = match.loss[0].event
-        cause = event.cause(1)
-        story.append((None, f"lost: {cause}" + (f"; prevent this with {event.setting}" if event.setting else "")))
+        yield Step(t"lost: {event.cause(1)}" + (t"; prevent this with {event.setting}" if event.setting else t""))
     elif state != "readable":
-        story.append((None, _STATES[state]))
-    return story
+        yield Step(t"{_STATES[state]}")
 
 
-def _describe_response(ledger: WriteLedger, write: Write) -> str:
-    broker, trouble = f"broker {write.broker}", ledger.trouble_of(write)
+def _describe_response(ledger: WriteLedger, write: Write) -> Template:
+    broker, trouble = t"broker {write.broker}", ledger.trouble_of(write)
     if write.acks == 0:
-        return f"{broker} stored it, and sent no response"
+        return t"{broker} stored it, and sent no response"
     if trouble == "unacknowledged":
         if write.answered_ms is None or write.error_code == ErrorCode.NETWORK_EXCEPTION:
-            return f"{broker} stored it, but the client got no acknowledgement"
-        return f"{broker} stored it, but responded with {ErrorCode(write.error_code).name}"
+            return t"{broker} stored it, but the client got no acknowledgement"
+        return t"{broker} stored it, but responded with {ErrorCode(write.error_code).name}"
     if write.answered_ms is None:
-        return f"{broker} stored it, and the client has no response yet"
-    delay = f" after {(write.answered_ms - write.sent_ms) / 1000:.1f} s" if trouble else ""
-    return f"{broker} acknowledged it{delay}"
+        return t"{broker} stored it, and the client has no response yet"
+    delay = t" after {(write.answered_ms - write.sent_ms) / 1000:.1f} s" if trouble else t""
+    return t"{broker} acknowledged it{delay}"
 
 
-def duplicate_steps(matches: Sequence[Match], writes: Mapping[str, WriteIndex]) -> Iterator[tuple[Match, str]]:
-    """Yield a sentence for each copy among some readable matches, and one for each record that has copies."""
+def duplicate_steps(matches: Sequence[Match], writes: Mapping[str, WriteIndex]) -> Iterator[tuple[Match, Step]]:
+    """Yield a step for each copy among some readable matches, and one for each record that has copies."""
     for topic in dict.fromkeys(each.partition.topic for each in matches):
         own = {
             (each.partition.partition, each.record.offset): each for each in matches if each.partition.topic == topic
         }
         records = [Record(topic, number, *own[number, offset].record[:4], ()) for number, offset in sorted(own)]
-        copies: dict[tuple[int, int], list[str]] = {}
+        copies: dict[tuple[int, int], list[Template]] = {}
         for duplicate in find_duplicates(records, None, writes[topic]):
             copy, first = duplicate.record, duplicate.first
             copies.setdefault((first.partition, first.offset), []).append(_name(copy))
-            yield own[copy.partition, copy.offset], f"a duplicate of {_name(first)}: {duplicate.cause}"
+            yield own[copy.partition, copy.offset], Step(t"a duplicate of {_name(first)}: {duplicate.cause}")
         for place, names in copies.items():
-            yield own[place], f"stored again as {name_some(names)}"
+            yield own[place], Step(t"stored again as {names}")
 
 
-def _name(record: Record) -> str:
-    return f"{record.topic}-{record.partition} offset {record.offset}"
+def _name(record: Record) -> Template:
+    return t"{record.topic}-{record.partition} offset {record.offset}"

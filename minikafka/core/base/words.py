@@ -79,6 +79,17 @@ def escape_control_characters(text: str) -> str:
     return re.sub(_CONTROL, lambda match: ascii(match[0])[1:-1], text)
 
 
+def truncate_lines(lines: Sequence[str], lines_max: int) -> list[str]:
+    """Return the lines, with the number of those that are left out if there are too many.
+
+    >>> truncate_lines(["a", "b", "c"], 2)
+    ['a', '… 2 more lines']
+    """
+    if len(lines) <= lines_max:
+        return list(lines)
+    return [*lines[: lines_max - 1], f"… {len(lines) - lines_max + 1} more lines"]
+
+
 def label_causes(causes: Sequence[str], doubts: Sequence[str]) -> list[str]:
     """Return a line for each likely cause, and one for the first reason for which there may be more.
 

@@ -7,11 +7,13 @@ from typing import Annotated, Any
 
 from minikafka.cluster.internals import brokers_of, waits_of
 from minikafka.cluster.missed.missed_range import MissedRange, MissReason
-from minikafka.cluster.reports.missed_report import total_misses
 from minikafka.cluster.waits.group_misses import find_misses
 from minikafka.core.base.ids import TopicPartition
 from minikafka.http.route import ApiRequest
 from minikafka.http.structs import Count, Fields, Id, Name, openapi_description
+lazy from minikafka.cluster.findings.finding import Finding
+lazy from minikafka.cluster.findings.sentences import write_finding
+lazy from minikafka.cluster.reports.missed_report import total_misses
 
 
 class MissedQuery(Fields):
@@ -96,9 +98,15 @@ async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
 
 
 def _describe_totals(name: str, ranges: list[MissedRange], verb: str, *, with_ranges: bool) -> Iterator[dict[str, Any]]:
-    for total in total_misses(name, ranges, verb):
-        own = (each for each in ranges if (each.topic, each.reason) == (total.topic, total.reason))
-        yield {"group_id": name, **total._asdict(), "ranges": list(map(_describe_range, own)) if with_ranges else None}
+    for total in total_misses(ranges):
+        yield {
+            "group_id": name,
+            "topic": total.topic,
+            "reason": total.reason,
+            "records": total.records,
+            "text": write_finding(Finding(total.state(name, verb))),
+            "ranges": list(map(_describe_range, total.ranges)) if with_ranges else None,
+        }
 
 
 def _describe_range(missed: MissedRange) -> dict[str, Any]:

@@ -7,6 +7,7 @@ from typing import Any
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError, bad_request
 from minikafka.cluster.client.single_requests import ProduceResult
 from minikafka.cluster.internals import waits_of
+from minikafka.cluster.local_requests import HTTP_CLIENT_ID
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.record_parser import DecodedRecord
@@ -26,7 +27,7 @@ async def append_records(call: ApiRequest) -> dict[str, Any]:
     given = call.given
     body = call.body
     await refuse_expired_records(call.cluster, given["topic"], body.records)
-    sending = call.cluster.client().produce(
+    sending = call.cluster.client(client_id=HTTP_CLIENT_ID).produce(
         given["topic"],
         given["partition"],
         [_record_from_body(record) for record in body.records],
@@ -64,7 +65,7 @@ async def append_record(call: ApiRequest) -> dict[str, Any]:
     number = numbers[0]
     if body.key is not None:
         number = numbers[await choose_partition(call.cluster, topic, body.key, len(numbers), body.partitioner)]
-    sending = call.cluster.client().produce(
+    sending = call.cluster.client(client_id=HTTP_CLIENT_ID).produce(
         topic, number, [_record_from_body(body)], acks=body.acks, timeout_ms=_TIMEOUT_MS
     )
     result = await _await_produce_result(body.acks, _TIMEOUT_MS, sending)
@@ -87,7 +88,7 @@ async def read_records(call: ApiRequest) -> dict[str, Any]:
     await waits_of(call.cluster).catch_up.wait_for_leaders(given["topic"], given["partition"])
     result = await _await_with_timeout(
         given["max_wait_ms"],
-        call.cluster.client().fetch(
+        call.cluster.client(client_id=HTTP_CLIENT_ID).fetch(
             given["topic"],
             given["partition"],
             given["offset"],
@@ -123,7 +124,7 @@ def describe_record(record: Record | DecodedRecord) -> dict[str, Any]:
 
 async def init_producer(call: ApiRequest) -> dict[str, Any]:
     """Return a new producer id."""
-    result = await call.cluster.client().init_producer_id()
+    result = await call.cluster.client(client_id=HTTP_CLIENT_ID).init_producer_id()
     return {"producer_id": result.producer_id, "producer_epoch": result.producer_epoch}
 
 

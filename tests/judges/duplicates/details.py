@@ -16,7 +16,9 @@ def check_copies(claim, duplicates):
         the_offsets=len(named) == len(claim.places),
         the_count=len(named) < count <= len(duplicates) if claim.find("shortened") else count == len(named),
         the_clients=set(claim.find("client")) <= writers,
-        the_advice=idempotence == {not claim.find("lacks idempotence")},
+        the_advice=not claim.find("lacks idempotence") and all(each.previous.is_acknowledged for each in named)
+        if claim.find("short delay")
+        else idempotence == {not claim.find("lacks idempotence")},
     )
 
 

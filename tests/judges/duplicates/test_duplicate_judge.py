@@ -5,7 +5,7 @@ import pytest
 from minikafka.broker.clients import refusals, stints
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.cluster.duplicates import finder
-from minikafka.cluster.reports.repeated_delivery import RepeatReport
+from minikafka.cluster.reports.repeated_delivery import RepeatedDeliveries
 from tests.judges.duplicates.plans import SITUATIONS, draw_plan
 from tests.judges.duplicates.runs import run_on_sockets, simulate
 
@@ -18,7 +18,7 @@ def ignore_held_responses(ledger, write, trouble_of=WriteLedger.trouble_of):
     return None if trouble_of(ledger, write) == "slow-response" else trouble_of(ledger, write)
 
 
-def blame_the_poll_interval(report, *arguments, find_reason=RepeatReport._find_reason):
+def blame_the_poll_interval(report, *arguments, find_reason=RepeatedDeliveries._find_reason):
     return find_reason(report, *arguments) or "slow"
 
 
@@ -29,7 +29,12 @@ def keep_order(candidates, records):
 PLANTED_BUGS = {
     "a late response counts as a good one": ("wrong reason", WriteLedger, "trouble_of", ignore_held_responses),
     "the lowest partition has the first record": ("wrongly listed", finder, "_in_order_of_writes", keep_order),
-    "every repeat is a slow member": ("false cause (slow)", RepeatReport, "_find_reason", blame_the_poll_interval),
+    "every repeat is a slow member": (
+        "false cause (slow)",
+        RepeatedDeliveries,
+        "_find_reason",
+        blame_the_poll_interval,
+    ),
     "the first member keeps its stint": ("is not named", stints, "_is_same", lambda *_: True),
     "no batch is overtaken": ("lacks the cause 'overtaken'", refusals.Refusals, "on_stored", lambda *_: []),
 }

@@ -24,6 +24,7 @@ _SENTENCES = {
 _DEPARTURES = {
     "disconnected without leaving": {"killed"},
     "took longer than max.poll.interval.ms": {"stalled"},
+    "left the group after it had held": {"stalled"},
     "stayed connected, but sent no heartbeat": {"stalled"},
     "left the group before": {"closed", "resubscribed", "stalled"},
     "lost the partition before": None,  # any member can, in a rebalance

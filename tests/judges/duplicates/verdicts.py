@@ -71,7 +71,7 @@ class Verdict:
             self._judge_traces(topic, [group for group in groups if group.topic is topic], places)
         self.counts["likely causes"] += len(self._claims)
         for claim in self._claims:
-            if self.plan.is_correct or claim not in self._true_claims:
+            if (self.plan.is_correct and claim.family != "hints") or claim not in self._true_claims:
                 self.problems.append(f"false cause ({claim.kind}): {claim.line}")
 
     def _judge_traces(self, topic, groups, places):
@@ -93,13 +93,9 @@ class Verdict:
         return claims
 
     def _count(self, incident, kind, subject, *, is_named):
-        """Count an incident that a broker could see. The summary has room for only a few lines of each family."""
-        family = wording.KINDS[kind][0]
-        rivals = [claim for claim in self._claims if claim.family == family and not claim.is_about(subject)]
+        """Count an incident that a broker could see."""
         if is_named:
             self.counts[f"{incident} with their cause"] += 1
-        elif len(rivals) >= wording.LINES_MAX[family]:
-            self.counts[f"{incident} for which the summary had no room"] += 1
         else:
             self.counts[f"{incident} without their cause"] += 1
             self.gaps.append(f"{subject} lacks the cause {kind!r}")
@@ -174,6 +170,8 @@ class Verdict:
             self.problems.append(f"false event: {events[-1]}")
         elif topic.grown_from and not events:
             self.gaps.append(f"{topic.name} lacks the event about its new partitions")
+        if write_truth.find_split_keys(copies):
+            self._confirm("unhashed keys", topic.name)
         if write_truth.find_split_keys(copies) and (topic.grown_from or len(topic.hashes) > 1):
             kind = "added partitions" if topic.grown_from else "different hashes"
             is_named = self._confirm(kind, topic.name, lambda claim: details.check_keys(claim, topic, copies))

@@ -12,7 +12,7 @@ KINDS = {
     "slow": ("groups", _AGAIN + "took longer than max.poll.interval.ms"),
     "silent": ("groups", _AGAIN + "stayed connected, but sent no heartbeat"),
     "no commit": ("groups", _AGAIN + "left the group without a commit"),
-    "one too low": ("groups", _AGAIN + "which is one too low"),
+    "one too low": ("groups", _AGAIN + "had committed all but its last record"),
     "went back": ("groups", _AGAIN + r"went back from \d+ to \d+, by a commit"),
     "reset": ("groups", _AGAIN + r"went back from \d+ to \d+, because .* reset it"),
     "backwards": ("groups", r"^group \S+: in .* went back from \d+ to \d+, by a commit"),
@@ -21,7 +21,8 @@ KINDS = {
     "never stored": ("overtaking", r"later ones overtook .* are not stored"),
     "added partitions": ("keys", r"in more than one partition.* the topic grew"),
     "different hashes": ("keys", r"in more than one partition.* follows? the hash"),
-    "failed write": ("clients", r"its last Produce failed"),
+    "unhashed keys": ("hints", r"in more than one partition.* they follow no known hash"),
+    "failed write": ("clients", r"its last Produce for .* failed"),
     # No situation has any other cause of these symptoms, so such a line is false, or its wording has changed.
     "other": (
         "other",
@@ -29,8 +30,6 @@ KINDS = {
     ),
 }
 """The family and the pattern of each kind of line. The first pattern that matches decides."""
-LINES_MAX = {"copies": 2, "groups": 3, "overtaking": 2, "keys": 2}
-"""How many lines of a family the summary shows if it has more."""
 
 _DETAILS = {
     "range": r"-(\d+) \(offsets? (\d+)(?: to (\d+))?\)",
@@ -41,7 +40,8 @@ _DETAILS = {
     "successors": r", and members? ((?:(?!, and ).)*) got them again",
     "change": r"(?:went back|grew) from (\d+) to (\d+)",
     "foreign partition": r"no longer had the partition",
-    "lacks idempotence": r"enable\.idempotence",
+    "lacks idempotence": r"(?i)idempoten|drop repeats",
+    "short delay": r"was slow because of a fault",
     "key": r"such as '(\w+)'",
     "hash": r"follows? the hash (murmur2|CRC32|FNV-1a)",
 }

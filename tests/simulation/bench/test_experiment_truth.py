@@ -321,7 +321,9 @@ def test_simulator_detects_an_experiment_misreporting_why_records_were_lost(monk
 @pytest.mark.parametrize(("text", "wrong"), [(SKIPS, "retention"), (REPEATS, "silent")])
 def test_simulator_detects_a_misreported_cause_of_skipped_or_repeated_records(monkeypatch, text, wrong):
     real = causes._single_cause_or_unknown
-    monkeypatch.setattr(causes, "_single_cause_or_unknown", lambda *of: real(*of[:2], {wrong: causes.Event("why")}, of[3]))
+    monkeypatch.setattr(
+        causes, "_single_cause_or_unknown", lambda *of: real(*of[:2], {wrong: causes.Event("why")}, of[3])
+    )
     (difference,) = Truth(experiment_of(text)).differences()
     assert difference.endswith(f"but the row names {{'{wrong}'}}")
 

@@ -9,8 +9,9 @@ from aiokafka.admin import AIOKafkaAdminClient
 from aiokafka.client import AIOKafkaClient, CoordinationType
 
 from minikafka import FaultRule, KafkaError, sim
-from minikafka.cluster.reports import explanation
-from minikafka.cluster.reports.summary import failure_report
+from minikafka.cluster.failure_report import failure_report
+from minikafka.cluster.internals import admin_of
+from minikafka.cluster.reports import summary
 
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
 simulated = sim.test(seeds=1, controllers=1, topics={"orders": 1}, config=CONFIG)
@@ -212,6 +213,59 @@ async def test_report_ends_with_the_latest_events_within_its_limit(s):
     await s.cluster.delete_topic("orders")
     lines = failure_report(s.cluster, ["seed: 1"]).splitlines()
     added = lines[lines.index("no client has connected") :]
-    assert len(added) == 15 <= explanation.LINES_MAX
+    assert len(added) == 15 <= summary.ACTIVITY_LINES_MAX
     assert added[1:3] == ["seed: 1", "latest events, after 20 earlier ones:"]
     assert added[-1].endswith("topic orders was deleted")
+
+
+@simulated
+async def test_only_the_report_of_a_failed_test_leaves_causes_out_and_it_keeps_one_of_each_kind(s):
+    await s.cluster.produce("orders", b"skipped")
+    for number in range(12):
+        await admin_of(s.cluster, 5).commit_offsets(f"team-{number}", {TopicPartition("orders", 0): 7})
+    async with consumer(s):
+        await s.cluster.wait_for_group("billing")
+        assert s.cluster.summary().count("beyond the end of the log") == 12
+        with pytest.raises(TimeoutError) as timeout:
+            await s.cluster.wait_for_records("orders", 2, 0)
+        for text in (failure_report(s.cluster), str(timeout.value)):
+            assert text.count("beyond the end of the log") == summary.SHORT_CAUSES_MAX - 1
+            assert "group billing has missed 1 record" in text
+            assert "… 3 more likely causes, which summary() lists" in text
+
+
+@simulated
+async def test_consumer_that_has_just_left_is_not_said_to_have_stayed_connected(s):
+    async with consumer(s) as reader:
+        await s.cluster.wait_for_group("billing")
+        reader.unsubscribe()
+        await s.wait_until(lambda: not s.cluster.group("billing").members)
+        assert "stayed connected" not in s.cluster.summary()
+        await s.sleep(1)
+        assert "left the group but stayed connected" in s.cluster.summary()
+
+
+@simulated
+async def test_consumer_that_has_followed_a_new_leader_and_coordinator_is_no_likely_cause(s):
+    async with consumer(s, auto_commit_interval_ms=200) as reader:
+        await s.cluster.wait_for_group("billing")
+        former = s.cluster.leader("orders", 0)
+        await s.cluster.move_leader("orders", 0, to=former % 3 + 1)
+        s.cluster.faults.add(FaultRule("Fetch", broker=former, error="FENCED_LEADER_EPOCH"))
+        await s.sleep(1)
+        await s.cluster.move_coordinator(to=await s.cluster.coordinator(group="billing") % 3 + 1, group="billing")
+        await s.cluster.produce("orders", b"tea")
+        await reader.getone()
+        await s.cluster.wait_consumed("billing")
+        assert {"Fetch", "OffsetCommit"} <= {each.api for each in s.cluster.requests if each.errors}
+        assert s.cluster.summary().startswith("brokers up:")
+
+
+@simulated
+async def test_keys_that_follow_no_hash_come_directly_after_the_causes(s):
+    await s.cluster.create_topic("customers", partitions=3)
+    for partition in range(3):
+        await s.cluster.produce("customers", b"changed", key="ann", partition=partition)
+    assert re.match(
+        r"customers has 1 key in more than one partition.*no known hash.*\nbrokers up:", s.cluster.summary()
+    )

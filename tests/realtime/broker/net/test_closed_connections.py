@@ -10,7 +10,7 @@ from kafka import KafkaProducer
 
 from minikafka import Cluster
 from minikafka.broker.requests.request_log import RecordedRequest
-from minikafka.cluster.reports.summary import failure_report
+from minikafka.cluster.failure_report import failure_report
 from minikafka.core.wire.versions import ApiKey
 
 

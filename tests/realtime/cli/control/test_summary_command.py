@@ -1,5 +1,6 @@
 """The summary and its likely causes, on the command line and over HTTP."""
 
+import re
 from collections.abc import Callable, Iterator
 from contextlib import closing
 from typing import Any
@@ -10,7 +11,8 @@ from confluent_kafka import Consumer
 
 from minikafka import Cluster, HttpServer
 from minikafka.cli import main
-from minikafka.cluster.reports import explanation, findings
+from minikafka.cluster.reports import repeated_delivery
+from minikafka.cluster.reports.reports import Reports
 from tests.support.offset_commits import commit_offset
 from tests.support.patience import PATIENCE_S
 
@@ -56,8 +58,11 @@ def read_twice(cluster: Cluster, group: str, client_id: str) -> None:
 
 
 def test_healthy_cluster_has_neither_causes_nor_doubts(cluster: Cluster, url: str, run: Run) -> None:
-    assert run("summary") == (0, f"{cluster.summary()}\n", "")
-    assert get_summary(url) == {"text": cluster.summary(), "causes": [], "doubts": []}
+    code, output, notes = run("summary")
+    first, _, text = output.partition("\n")
+    assert (code, text, notes) == (0, f"{cluster.summary()}\n", "")
+    assert "cannot see inside a program. `minikafka check`" in first
+    assert get_summary(url) == {"text": cluster.summary(), "causes": [], "kinds": [], "doubts": [], "partitions": []}
     assert "causes" not in "".join(run("status")[1:])
     code, _, error = run("wait", "for-records", "orders", "4", "--timeout", "0")
     assert (code, len(error.splitlines())) == (1, 1)
@@ -93,21 +98,37 @@ def test_group_gets_only_its_own_causes_whatever_the_names_are(cluster: Cluster,
 
 
 @pytest.mark.client
-def test_group_gets_the_causes_for_which_the_summary_has_no_room(cluster: Cluster, url: str, run: Run) -> None:
-    groups = [f"team-{number}" for number in range(6)]
+def test_summary_lists_every_cause_and_each_group_gets_its_own(cluster: Cluster, url: str, run: Run) -> None:
+    groups = [f"team-{number}" for number in range(12)]
     for group in groups:
         read_twice(cluster, group, group)
     summary = get_summary(url)
-    assert (len(summary["causes"]), summary["doubts"]) == (3, ["the summary has no room for 3 more likely causes"])
+    assert (summary["kinds"], summary["doubts"]) == (["uncommitted"] * 12, [])
+    assert run("summary")[1].splitlines()[:12] == summary["causes"]
     for group in groups:
         (note,) = run("groups", "describe", group)[2].splitlines()
         assert note.startswith(f"Likely cause: group {group} was sent the same records again")
 
 
+@pytest.mark.client
+def test_groups_describe_has_the_lag_of_the_summary(cluster: Cluster, url: str, run: Run) -> None:
+    """Both count a partition in which the group has not committed."""
+    read_twice(cluster, "billing", "till")
+    assert "group billing: Empty, 0 members, lag 3" in cluster.summary()
+    rows = [line.split() for line in run("groups", "describe", "billing")[1].splitlines()]
+    assert (rows[1], rows[-1]) == (["billing", "classic", "Empty", "0", "3"], ["orders", "0", "-", "3", "3", "-"])
+
+
+def test_caller_of_the_http_api_is_called_an_http_client(cluster: Cluster, url: str) -> None:
+    httpx.post(f"{url}/v1/topics/orders/records", json={"value": "soup"}, timeout=PATIENCE_S).raise_for_status()
+    httpx.get(f"{url}/v1/topics/orders/partitions/0/records?offset=0", timeout=PATIENCE_S).raise_for_status()
+    assert "an HTTP client: sent 1 Produce request for orders; fetched orders" in cluster.summary()
+    assert "written by an HTTP client with acks=" in cluster.trace("soup")
+
+
 def test_groups_describe_states_each_cause_once(cluster: Cluster, url: str, run: Run) -> None:
     for group in ("a", "b", "c"):
         commit_offset(cluster, group, "orders", 7)
-    assert "group c has committed" not in get_summary(url)["text"]
     (cause,) = get_summary(url, group="c")["causes"]
     assert run("groups", "describe", "c")[2].count(cause) == 1
     cluster.create_topic("clicks", config={"retention.ms": 3_600_000})
@@ -138,6 +159,7 @@ def test_total_outage_does_not_look_like_no_causes(cluster: Cluster, url: str, r
     doubt = "topics and groups are unknown: no broker is running"
     code, output, _ = run("summary")
     assert (code, doubt in output.splitlines()) == (0, True)
+    assert output.startswith("Likely causes may be missing")
     assert get_summary(url)["doubts"][0] == get_summary(url, group="billing")["doubts"][0] == doubt
     code, output, notes = run("status")
     assert (code, "unknown causes" in output.splitlines()) == (0, True)
@@ -148,14 +170,14 @@ def test_total_outage_does_not_look_like_no_causes(cluster: Cluster, url: str, r
 
 def test_part_of_the_summary_that_fails_is_a_doubt(cluster: Cluster, run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     commit_offset(cluster, "billing", "orders", 0)
-    monkeypatch.setattr(explanation, "RepeatReport", None)
-    assert "causes may be missing: repeated deliveries are unknown: TypeError" in run("status")[2]
-    assert run("groups", "describe", "billing")[2].startswith("Likely causes may be missing, because repeated")
+    monkeypatch.setattr(repeated_delivery, "ReadBudget", None)
+    assert re.search("causes may be missing: the causes stuck, .* are unknown: TypeError", run("status")[2])
+    assert run("groups", "describe", "billing")[2].startswith("Likely causes may be missing, because the causes stuck")
 
 
 def test_top_writes_no_summary(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    summaries = []
-    monkeypatch.setattr(findings, "explain_activity", lambda *arguments: summaries.append(arguments) or [])
+    summaries, summarize = [], Reports.summarize
+    monkeypatch.setattr(Reports, "summarize", lambda reports: summaries.append(reports) or summarize(reports))
     assert (run("top", "--once")[0], len(summaries)) == (0, 0)
     assert (run("status")[0], len(summaries)) == (0, 1)
 

@@ -21,7 +21,7 @@ from kafka import KafkaProducer
 
 from minikafka import Cluster, HttpServer
 from minikafka.cli import main
-from minikafka.cluster.reports.summary import failure_report
+from minikafka.cluster.failure_report import failure_report
 from tests.house.tree import ROOT
 from tests.support.patience import PATIENCE_S
 
@@ -148,7 +148,7 @@ def export_with_a_deadline(cluster: Cluster, *, resends: bool) -> list[bytes | N
 
 def test_summary_names_the_slow_write_that_was_sent_again(cluster: Cluster) -> None:
     assert export_with_a_deadline(cluster, resends=True) == [b"call-1", b"call-2", b"call-2"]
-    assert_summary_begins_with(cluster, "client exporter wrote 1 duplicate", "slow", "wait for the result of a write")
+    assert_summary_begins_with(cluster, "client exporter wrote 1 duplicate", "slow", "wait for the outcome of a write")
 
 
 def test_waiting_for_the_outcome_stores_each_export_once(cluster: Cluster) -> None:

@@ -9,7 +9,7 @@ from aiokafka import AIOKafkaProducer
 from aiokafka.errors import KafkaError
 
 from minikafka import FaultRule, sim
-from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.internals import brokers_of, reports_of
 
 simulated = sim.test(seeds=2, brokers=1, topics={"orders": 2})
 
@@ -79,11 +79,20 @@ async def test_acknowledged_idempotent_retry_makes_up_for_a_lost_response(s):
 @simulated
 async def test_idempotent_producer_is_not_told_to_enable_idempotence(s):
     async with producer(s, enable_idempotence=True) as shop:
-        s.cluster.faults.add(FaultRule("Produce", delay=0.3, after=True, times=1))
+        s.cluster.faults.add(FaultRule("Produce", delay=1.3, after=True, times=1))
         await write(shop, 3)
     assert reasons(s) == [(1, "shop", "slow-response"), (2, "shop", "sent-again")]
-    assert "application may have resent it" in causes(s)
+    assert "Either your application has repeated that write" in causes(s)
     assert "idempoten" not in s.cluster.summary()
+
+
+@simulated
+async def test_equal_records_after_a_short_delay_are_no_likely_cause_and_get_no_cure(s):
+    async with producer(s) as shop:
+        s.cluster.faults.add(FaultRule("Produce", delay=0.05))
+        await write(shop, 3)
+    assert reports_of(s.cluster).summarize().causes() == []
+    assert causes(s).endswith("or the records are equal on purpose\n")
 
 
 @simulated

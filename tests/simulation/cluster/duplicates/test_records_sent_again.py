@@ -4,8 +4,9 @@ import re
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 
-from minikafka import sim
+from minikafka import FaultRule, sim
 from minikafka.cluster.internals import admin_of
+from tests.support.aiokafka_stop import stop_consumer
 
 ORDERS = TopicPartition("orders", 0)
 simulated = sim.test(seeds=2, brokers=1, topics={"orders": 1}, config={"offsets.topic.num.partitions": 1})
@@ -45,10 +46,12 @@ async def test_member_that_leaves_without_a_commit_is_named_with_the_whole_range
     assert causes(s) == (
         "group billing was sent the same records again, in orders-0 (offsets 0 to 2), so they may have been processed "
         "twice: member first left the group without a commit, and member second got them again. "
-        "Commit after processing, and before closing the consumer\n"
+        "Either it had not finished them, for example because its handler failed or outlasted max.poll.interval.ms, "
+        "or it does not commit what it has processed; your log tells which\n"
     )
     await run_member(s, "third", 1)
-    assert "up to 3 times" in causes(s)
+    [line] = causes(s).splitlines()
+    assert line.startswith("group billing is stuck at orders-0 offset 0: it was sent that record 3 times")
 
 
 @simulated
@@ -117,13 +120,13 @@ async def test_member_that_subscribes_again_after_a_long_rest_is_not_too_slow(s)
 
 
 @simulated
-async def test_commit_that_is_one_too_low_at_every_handover_is_named(s):
+async def test_last_record_that_comes_again_at_every_handover_is_named(s):
     await s.cluster.produce("orders", [b"x"] * 3)
     await run_member(s, "first", 3, 2)
     await s.cluster.produce("orders", [b"x"] * 2)
     assert await run_member(s, "second", 3, 4) == [2, 3, 4]
     assert "orders-0 (offset 2)" in causes(s)
-    assert "one too low" in causes(s)
+    assert "Either it had not finished that record, or it commits the offset of a processed record" in causes(s)
 
 
 @simulated
@@ -209,3 +212,88 @@ async def test_reader_that_seeks_back_again_and_again_gets_a_neutral_line(s):
             reader.seek(ORDERS, 1)
         assert causes(s) == ""
         assert "group billing has fetched orders-0 from offset 1" in s.cluster.summary()
+
+
+@simulated
+async def test_last_record_is_named_if_its_second_reader_leaves_without_a_commit(s):
+    """Sarama sends no commit that would change nothing."""
+    await s.cluster.produce("orders", [b"x"] * 3)
+    await run_member(s, "first", 3, 2)
+    await run_member(s, "second", 1)
+    assert "member first had committed all but its last record, and member second got them again" in causes(s)
+
+
+@simulated
+async def test_member_that_retries_a_record_by_seeking_is_stuck_until_the_printed_reset(s):
+    await s.cluster.produce("orders", [b"x"] * 3)
+    async with consumer(s) as reader:
+        await take(reader, 1)
+        await reader.commit()
+        for _ in range(4):
+            assert await take(reader, 1) == [1]
+            reader.seek(ORDERS, 1)
+        assert causes(s).startswith("group billing is stuck at orders-0 offset 1")
+        assert causes(s).endswith("minikafka groups reset billing --topic orders --partition 0 --to 2\n")
+    await admin_of(s.cluster, 5).commit_offsets("billing", {ORDERS: 2})
+    assert causes(s) == ""
+    assert await run_member(s, "next", 1, 3) == [2]
+
+
+@simulated
+async def test_replays_after_resets_are_not_stuck(s):
+    await s.cluster.produce("orders", [b"x"] * 3)
+    for name in ("first", "second", "third"):
+        await run_member(s, name, 3, 3)
+        await admin_of(s.cluster, 5).commit_offsets("billing", {ORDERS: 0})
+    assert "stuck" not in causes(s)
+
+
+@simulated
+async def test_rebalances_that_give_a_member_its_records_again_are_traced_but_no_cause(s):
+    await s.cluster.create_topic("refunds")
+    await s.cluster.produce("orders", b"tea")
+    async with consumer(s) as reader:
+        await take(reader, 1)
+        async with AIOKafkaConsumer("refunds", bootstrap_servers=s.bootstrap_servers, group_id="billing"):
+            assert await take(reader, 1) == [0]
+        assert await take(reader, 1) == [0]
+        assert causes(s) == ""
+        assert s.cluster.trace("tea").count("which had not committed it before a rebalance") == 2
+
+
+@simulated
+async def test_static_member_is_not_compared_to_a_killed_process(s):
+    await s.cluster.produce("orders", [b"x"] * 3)
+    async with consumer(s, "first", group_instance_id="pod-0") as reader:
+        await take(reader, 1)
+        await reader.commit()
+    await run_member(s, "second", 2, 3)
+    assert "member first disconnected without leaving the group, as a static member does whether it is" in causes(s)
+
+
+@simulated
+async def test_response_that_a_fault_drops_or_replaces_is_no_delivery(s):
+    await s.cluster.produce("orders", b"tea")
+    for fault in ({"drop": True, "after": True}, {"error": "KAFKA_STORAGE_ERROR", "topic": "orders"}):
+        with s.cluster.faults.add(FaultRule("Fetch", **fault)) as active:
+            reader = consumer(s)
+            await reader.start()
+            assert await reader.getmany(timeout_ms=3_000) == {}
+            await stop_consumer(reader)
+            await s.sleep(1)  # its last fetch may be under way
+            assert active.firings
+        assert "sent to" not in s.cluster.trace("tea")
+    await run_member(s, "last", 1, 1)
+    assert (causes(s), s.cluster.trace("tea").count("sent")) == ("", 1)
+
+
+@simulated
+async def test_fetch_that_is_still_waiting_when_its_member_leaves_is_no_delivery(s):
+    async with consumer(s, "first", fetch_max_wait_ms=20_000) as reader:
+        await s.cluster.wait_for_group("billing")
+        reader.unsubscribe()
+        await s.wait_until(lambda: not s.cluster.group("billing").members)
+        await s.cluster.produce("orders", b"tea")
+        await s.sleep(1)
+    await run_member(s, "second", 1, 1)
+    assert (causes(s), s.cluster.trace("tea").count("sent")) == ("", 1)

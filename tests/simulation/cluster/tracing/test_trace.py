@@ -190,3 +190,16 @@ async def test_topic_that_is_deleted_during_the_search_is_named(s):
     text = run_to_completion(steps).text
     assert "no longer in the log" in text
     assert "Not searched: the rest of orders" in text
+
+
+@simulated
+async def test_commit_that_has_expired_is_not_denied(s):
+    await s.cluster.create_topic("archive", config={"retention.ms": -1})
+    await s.cluster.produce("archive", "tea")
+    settings = {"group_id": "billing", "auto_offset_reset": "earliest"}
+    async with AIOKafkaConsumer("archive", bootstrap_servers=s.bootstrap_servers, **settings) as reader:
+        await reader.getone()
+        await reader.commit()
+    await s.cluster.clock.advance(days=8)
+    await s.wait_until(lambda: s.cluster.events.filter(kind="expiry"))
+    assert s.cluster.trace("tea").endswith("had committed it, but its offset has since expired or was deleted")

@@ -9,8 +9,9 @@ from aiokafka.errors import InconsistentGroupProtocolError
 
 from minikafka import FaultRule, sim
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.reports import explanation, member_report
-from minikafka.cluster.reports.summary import failure_report
+from minikafka.cluster.failure_report import failure_report
+from minikafka.cluster.reports import client_report, event_report, state_report
+from minikafka.cluster.reports.causes import progress
 from minikafka.core.wire.versions import ApiKey
 
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
@@ -356,9 +357,10 @@ async def test_report_counts_the_connected_clients_that_it_leaves_out(s):
 @pytest.mark.parametrize(
     ("owner", "name", "left"),
     [
-        (explanation, "latest_starts", ["orders-0: leader", "group billing: Stable", "latest events"]),
-        (explanation, "merge_events", ["orders-0: leader", "of group billing (connected)"]),
-        (member_report.MemberReport, "lines", ["of group billing (connected)", "latest events"]),
+        (client_report, "_find_current_members", ["orders-0: leader", "group billing: Stable", "latest events"]),
+        (event_report, "merge_events", ["orders-0: leader", "of group billing (connected)"]),
+        (state_report, "_format_group", ["of group billing (connected)", "latest events"]),
+        (progress, "_awaited_members", ["group billing: Stable", "of group billing (connected)", "latest events"]),
     ],
 )
 def test_error_in_one_part_of_the_report_leaves_the_others(monkeypatch, owner, name, left):

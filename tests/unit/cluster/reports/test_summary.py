@@ -1,7 +1,7 @@
 """The text that failed waits and failed tests show."""
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.reports.summary import LINES_MAX, format_cluster_summary
+from minikafka.cluster.reports.state_report import LINES_MAX, format_cluster_summary
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.log_progress import RecordCount
@@ -28,7 +28,7 @@ def text(*topics: TopicState, groups: tuple[Group, ...] = (), records: int = 0) 
     brokers.append(BrokerState(2, "paused", False, None, None, None))
     brokers.append(BrokerState(3, "down", None, None, None, None))
     state = Overview("c", 1, 7, tuple(brokers), {each.name: each for each in topics}, 0)
-    return format_cluster_summary(state, groups, lambda _, number: RecordCount(records) if number else None)
+    return "\n".join(format_cluster_summary(state, groups, lambda _, number: RecordCount(records) if number else None))
 
 
 def test_topics_are_shown_with_leader_isr_and_records() -> None:
@@ -59,11 +59,11 @@ def test_summary_of_a_large_cluster_is_truncated() -> None:
 def test_summary_lists_group_members_with_their_assignments() -> None:
     members = tuple(GroupMember(f"m{number}", None, "app", "", ()) for number in range(9))
     lines = text(groups=(Group("billing", "Stable", members),)).splitlines()
-    assert lines[2:4] == ["group billing: Stable, 9 members, lag unknown", "  app (m0) reads nothing"]
+    assert lines[2:4] == ["group billing: Stable, 9 members, lag unknown", "  app (m0) holds nothing"]
     assert lines[-1] == "  3 more members"
 
 
 def test_control_characters_in_names_are_escaped() -> None:
     member = GroupMember("m", None, "a\x1b[2J", "", ())
     lines = text(groups=(Group("g\n1 passed", "Stable", (member,)),)).splitlines()
-    assert lines[2:] == [r"group g\n1 passed: Stable, 1 member, lag unknown", r"  a\x1b[2J (m) reads nothing"]
+    assert lines[2:] == [r"group g\n1 passed: Stable, 1 member, lag unknown", r"  a\x1b[2J (m) holds nothing"]
