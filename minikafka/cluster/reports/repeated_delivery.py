@@ -202,10 +202,15 @@ def _has_left_out_last_record(partition: GroupPartition) -> bool:
 
 
 def _find_next_record(committed: Offset | None, trail: Trail, log: CommittedLog | None) -> Piece | None:
-    """Return the first record that a group's latest consumer was sent, and that its offset has not passed."""
+    """Return the first record that a group's latest consumer was sent, and that its offset has not passed.
+
+    Return None if there is no such record, or if the group cannot be stuck at it.
+    """
     latest = next((each for each in reversed(trail.stints) if each.sent), None)
     if log is None or log.log is None or latest is None:
         return None
+    if len(trail.stints) == 1 and not any(each.runs for each in latest.readings):
+        return None  # it was sent nothing twice, so a large group does not cost a read in each partition
     sent = sorted(latest.sent.between(max(committed or 0, log.start), log.end))
     if not sent:
         return None
