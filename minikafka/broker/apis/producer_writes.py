@@ -74,9 +74,11 @@ def note_faulty_produce(
     request: ProduceRequest, response: ProduceResponse | None, context: RequestContext, *, was_held: bool
 ) -> None:
     """Note the errors that the client gets. Without a response, a fault has closed the connection."""
+    # The request has either the name or the id of a topic, but the error of a fault can have both.
     codes = {
-        (topic.name or topic.topic_id, each.index): ErrorCode(each.error_code)
+        (key, each.index): ErrorCode(each.error_code)
         for topic in (() if response is None else response.topics)
+        for key in (topic.name, topic.topic_id)
         for each in topic.partitions
     }
     writes = {write.partition: write for write in context.writes or () if request.acks}
