@@ -52,7 +52,18 @@ _IDEMPOTENCE_KEEPS_ORDER = frozendict[Cure, Cure | None](
     }
 )
 
-UNKNOWN_CLIENT = ClientProfile("an unknown library", "")
+UNKNOWN_CLIENT = ClientProfile(
+    "an unknown library",
+    "",
+    # A writer of kafka-go, which lacks idempotence, sends neither a client id nor the name of its software.
+    replacements=frozendict(
+        {
+            cures.IDEMPOTENT_PRODUCER: build_cure(
+                cures.IDEMPOTENCE, Step("if the client lacks idempotence", then=", "), cures.DROP_REPEATS
+            )
+        }
+    ),
+)
 
 LIBRDKAFKA = ClientProfile(
     "librdkafka",
