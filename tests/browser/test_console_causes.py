@@ -5,7 +5,7 @@ from contextlib import closing
 from typing import Any
 
 import pytest
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 from tests.browser.conftest import leave, load
 from tests.browser.test_console import EVIL, opened
@@ -42,6 +42,35 @@ def test_causes_appear_as_text_and_fit_the_screen(page: Any, shot: Callable[[str
             shot(f"causes-{width}")
             assert page.evaluate("document.documentElement.scrollWidth") <= width
             assert page.locator("#causes-list").evaluate("(list) => list.scrollWidth <= list.clientWidth")
+        leave(page)
+
+
+def test_every_likely_cause_is_listed(page: Any) -> None:
+    groups = [f"group-{number}" for number in range(9)]
+    with running("--topic", "orders") as up:
+        for name in groups:
+            read_twice(up, name)
+        opened(page, up)
+        page.wait_for_selector("#causes-count:has-text('9 likely causes of a failure')")
+        assert sorted(text.split()[1] for text in page.locator("#causes li").all_inner_texts()) == groups
+        assert page.is_hidden("#causes-doubt")
+        leave(page)
+
+
+def test_clients_that_work_are_no_likely_cause(page: Any) -> None:
+    """The producer has overcome an error, and the consumer uses `assign()`, so it never joins its group."""
+    with running("--topic", "orders") as up:
+        up.ask("/v1/faults", {"api": "Produce", "error": "NOT_LEADER_OR_FOLLOWER", "times": 1})
+        producer = Producer({"bootstrap.servers": up.bootstrap})
+        producer.produce("orders", b"tea", partition=0)
+        assert producer.flush(PATIENCE_S) == 0
+        with closing(Consumer({"bootstrap.servers": up.bootstrap, "group.id": "audit"})) as consumer:
+            consumer.assign([TopicPartition("orders", 0, 0)])
+            assert consumer.poll(PATIENCE_S).value() == b"tea"
+            with page.expect_response("**/v1/summary") as summary:
+                opened(page, up)
+            assert summary.value.json()["causes"] == []
+            assert page.is_hidden("#causes")
         leave(page)
 
 
