@@ -11,6 +11,7 @@ JUDGES = {
     "losses": ("losses.command", "lost_records, against the producers' own accounts"),
     "misses": ("misses.command", "missed_records, against the consumers' own accounts"),
     "duplicates": ("duplicates.command", "duplicate_records and the causes of duplicates and of a broken order"),
+    "alarms": ("alarms.command", "the likely causes that remain after correct programs have met faults"),
     "queries": ("queries.command", "every reading method, route and command of a broken cluster"),
     "copies": ("copies", "a topic that `consume | produce` copies under faults"),
     "guide": ("guide.command", "the guide's tests, against services with planted bugs"),
@@ -20,6 +21,7 @@ JUDGES = {
     "command-duplicates": ("experiments.command_duplicates", "the duplicates of an experiment's `command`"),
     "verdicts": ("verdicts.command", "the verdicts of `minikafka check` on generated services"),
     "advice": ("advice.command", "the first fix that `minikafka check` advises for broken services"),
+    "cures": ("cures.command", "each cure of the summary, followed as it is printed with each client library"),
 }
 """For each name, the module with the function `main`, and what it judges."""
 
