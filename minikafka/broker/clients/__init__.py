@@ -19,6 +19,7 @@ Where to find the code
     connections.py            what one connection has done, and the consumers behind connections
     whose connection?         ownership.py, claims.py, claim_table.py, candidates.py, seats.py, matching.py
     what is confirmed?        group_ledger.py, group_history.py, group_progress.py, trail.py, stints.py, record_sets.py
+    why was it skipped?       jumps.py
     why was it sent again?    handovers.py, departures.py
     what became of a write?   writes.py, write.py, refusals.py
     coordinator_watcher.py    lets a service find its own clients

@@ -144,7 +144,7 @@ class CommitFollower:
         if unexplained := [each for each in progress.trails if not each.explains(move.offset) and each not in starting]:
             log_end = self._log_end(commit.partition)
             for trail in unexplained:
-                trail.explain_commit(move, progress.past, log_end)
+                trail.note_unexplained_commit(move, progress.past, log_end)
         return True
 
     def _may_precede_fetch(self, progress: GroupProgress, topic_id: TopicId, offset: Offset) -> bool:
@@ -183,7 +183,7 @@ class CommitFollower:
             return []  # a tool that resets a group to the end sends the same requests
         trails = [each for each in progress.trails if each.claim is not claim]
         for trail in trails:
-            trail.explain_start(move._replace(found_end_ms=found_ms), progress.past)
+            trail.note_start(move._replace(found_end_ms=found_ms), progress.past)
             trail.pending = []
         return trails
 

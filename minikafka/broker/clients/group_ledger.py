@@ -20,9 +20,10 @@ from minikafka.broker.clients.connections import (
 )
 from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.jumps import StartKind
 from minikafka.broker.clients.ownership import Ownership
 from minikafka.broker.clients.record_sets import Piece, RecordSet, offsets_in_log, readable_records
-from minikafka.broker.clients.trail import DeletionReason, SkipReason, Trail
+from minikafka.broker.clients.trail import DeletionReason, Trail
 from minikafka.broker.ledgers import Restoration
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
 from minikafka.core.base.mappings import apply_changes
@@ -267,12 +268,12 @@ class GroupLedger:
         key = topic_id, partition.partition
         if key not in group.progress:
             group.saved = None
-            reason: SkipReason | None = None
+            kind: StartKind = "first"
             if first is not None and partition.partition >= first.partition_count:
-                reason = "new-partition"
+                kind = "new-partition"
             elif first is not None and (first.topic_id != topic_id or first.is_recreated):
-                reason = "latest"
-            progress = GroupProgress(group.name, partition, [Trail(reason)], group.former_positions.get(partition))
+                kind = "later"
+            progress = GroupProgress(group.name, partition, [Trail(kind)], group.former_positions.get(partition))
             self.reads(*key).groups[group.name] = group.progress[key] = progress
         return group.progress[key]
 

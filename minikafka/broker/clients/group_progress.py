@@ -10,7 +10,8 @@ from math import inf
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import ClientConnection, Move, Reading, Seat
 from minikafka.broker.clients.handovers import Committer, Rewind
-from minikafka.broker.clients.trail import Past, Trail
+from minikafka.broker.clients.jumps import Past
+from minikafka.broker.clients.trail import Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 
 TRAILS_MAX = 32

@@ -7,52 +7,17 @@ from collections import deque
 from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
 from math import inf
-from typing import Literal, NamedTuple
+from typing import Literal
 
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading, Seat
 from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
+from minikafka.broker.clients.jumps import Jump, JumpKind, Past, StartKind, explain_jumps
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
 from minikafka.broker.clients.stints import Stints
-from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
+from minikafka.core.base.ids import Offset, ProducerId
 
 type DeletionReason = Literal["retention", "delete-records"]
-type SkipReason = Literal[
-    "latest", "new-partition", "expired", "out-of-range", "recreated", "reset", "seek", "beyond-end"
-]
-
-
-class Skip(NamedTuple):
-    """Explains the gaps in a range of offsets. It does not prove that there are any.
-
-    Args:
-        epoch: the partition's leader epoch at that time.
-        is_first_start: the group began at the end of a topic that it had never read.
-    """
-
-    start: Offset
-    end: Offset
-    reason: SkipReason
-    epoch: LeaderEpoch
-    is_first_start: bool = False
-
-
-class Past(NamedTuple):
-    """What the group has done before, whichever connections are its own.
-
-    Args:
-        committed: its last offset, even if that has expired.
-        is_offset_gone: a consumer has found that the group's offset has expired, and none was committed since.
-        has_dropped_offset: a client has committed a negative offset since, as kafkajs does before a reset.
-        former_positions: the offsets that it had reached in a deleted topic of this name.
-        rewind: the last time that its offset has gone back.
-    """
-
-    committed: Offset | None
-    is_offset_gone: bool
-    has_dropped_offset: bool
-    former_positions: range | None
-    rewind: Rewind | None
 
 
 @dataclass(slots=True, eq=False)
@@ -60,7 +25,7 @@ class Trail:
     """One possible history of a group in a partition.
 
     Attributes:
-        start_reason: the reason if it begins at the end without ever having committed; None for its first start.
+        start_kind: what its next start without a committed offset is.
         assumed: for each seat, the connections with which this trail is true; None stands for a vacant seat.
         claim: the last claim that one of its connections has met.
         cursors: for each of its readings, the offset up to which the current run has been evaluated.
@@ -82,7 +47,7 @@ class Trail:
         forgotten: the offsets whose gaps were too many to keep.
     """
 
-    start_reason: SkipReason | None
+    start_kind: StartKind
     assumed: dict[Seat, frozenset[ClientConnection | None]] = field(default_factory=dict)
     claim: Claim | None = None
     consumer: Consumer | None = None
@@ -101,7 +66,7 @@ class Trail:
     confirmed: RecordSet = field(default_factory=RecordSet)
     offered: dict[ProducerId, list[Piece]] = field(default_factory=dict)
     deleted: dict[DeletionReason | None, RecordSet] = field(default_factory=dict)
-    skips: deque[Skip] = field(default_factory=lambda: deque(maxlen=2 * RANGES_MAX))
+    jumps: deque[Jump] = field(default_factory=lambda: deque(maxlen=2 * RANGES_MAX))
     known_from: Offset = 0
     forgotten: range = range(0)
     tenure: Tenure | None = None
@@ -122,7 +87,7 @@ class Trail:
             confirmed=RecordSet(self.confirmed),
             offered={producer: list(pieces) for producer, pieces in self.offered.items()},
             deleted=dict(self.deleted),
-            skips=self.skips.copy(),
+            jumps=self.jumps.copy(),
             stints=self.stints.duplicate(),
         )
 
@@ -134,7 +99,8 @@ class Trail:
         """Return a value that is equal for trails which give the same answers."""
         deleted = {reason: sorted(records) for reason, records in self.deleted.items()}
         position = self.has_position, self.start, self.end, sorted(RecordSet(self.pending))
-        return position, sorted(self.sent), sorted(self.confirmed), deleted, self.skips, self.known_from
+        skips = list(explain_jumps(self.jumps))
+        return position, sorted(self.sent), sorted(self.confirmed), deleted, skips, self.known_from
 
     @property
     def has_position(self) -> bool:
@@ -153,7 +119,8 @@ class Trail:
 
     def skipped_until(self, resume_offset: Offset | None, log_start: Offset) -> Offset:
         """Return where its consumer has last begun; 0 if the next one starts at a commit, which undoes a later seek."""
-        has_sought = bool(self.skips) and self.skips[-1][1:3] == (self.start, "seek")
+        skips = list(explain_jumps([self.jumps[-1]])) if self.jumps else []
+        has_sought = bool(skips) and (skips[-1].end, skips[-1].reason) == (self.start, "seek")
         resumes = not self.is_running and resume_offset is not None and (log_start <= resume_offset or has_sought)
         return self.start if self.has_position and not resumes else 0
 
@@ -214,16 +181,16 @@ class Trail:
             keeps_records = is_same or (
                 self.has_position and not claim.consumer.member_id and self.start <= offset <= self.end
             )
-            self._explain_jump(self.end if keeps_records else past.committed or 0, move, past)
+            self._note_jump("fetch", self.end if keeps_records else past.committed or 0, move, past)
         else:
             is_reset = move.found_end_ms >= 0 or reading.run_origin == "earliest"
             keeps_records = is_same and offset != question.offset and not is_reset and self.start <= offset
             if question.offset is not None or keeps_records:
                 origin = self.end if question.offset is None else question.offset
                 has_dropped_records = origin > offset and move.was_refused and self.pending
-                self._explain_jump(self.pending[0][0] if has_dropped_records else origin, move, past)
+                self._note_jump("fetch", self.pending[0][0] if has_dropped_records else origin, move, past)
             else:
-                self.explain_start(move, past)
+                self.note_start(move, past)
             # A commit since the question shows that the consumer has gone on from there, with what it was sent.
             keeps_records |= is_same and question.offset is not None and question.offset < (past.committed or 0)
         is_handed_over = not keeps_records or claim.consumer.tenure is not self.tenure
@@ -270,7 +237,7 @@ class Trail:
 
     def jump(self, reading: Reading, move: Move, past: Past) -> None:
         """Follow one of its readings to another offset."""
-        self._explain_jump(min(self.end, move.wanted) if move.was_refused else self.end, move, past)
+        self._note_jump("fetch", min(self.end, move.wanted) if move.was_refused else self.end, move, past)
         self._note_seek(move.offset, past)
         if reading is self.reading and self.stints and (consumer := self.stints[-1].consumer) is not None:
             self._follow_stint(consumer, reading, move.offset, past)
@@ -278,18 +245,13 @@ class Trail:
 
     def adopt(self, claim: Claim, reading: Reading, predecessors: list[Reading], move: Move, past: Past) -> None:
         """Follow a reading that was under way before a commit tied it to the group."""
+        first_move = move._replace(offset=reading.first_offset)
         if not self.sent and past.former_positions is not None:
-            self._add_skip(0, move._replace(offset=reading.first_offset), "recreated")
+            self._note_jump("carried-over", 0, first_move, past)
         elif past.committed is not None and not predecessors:
-            self._explain_jump(
-                max(past.committed, self.highest if self.has_position else 0),
-                move._replace(offset=reading.first_offset),
-                past,
-            )
-        elif not (self.sent or self.skips or predecessors):
-            self._add_skip(
-                0, move._replace(offset=reading.first_offset), "recreated" if reading.is_recreated else "seek"
-            )
+            self._note_jump("fetch", max(past.committed, self.highest if self.has_position else 0), first_move, past)
+        elif not (self.sent or self.jumps or predecessors):
+            self._note_jump("carried-over" if reading.is_recreated else "unannounced", 0, first_move, past)
         if claim.consumer is not self.consumer:
             self.pending, self.highest = [], move.offset
         self.lowest = 0
@@ -330,47 +292,19 @@ class Trail:
         self.lowest, self.highest = min(self.lowest, offset), max(self.highest, offset)
         self.fetched_ms, self.reset_ms = reading.last_fetch_ms, NO_POSITION - 1
 
-    # --- reasons ---
+    # --- jumps ---
 
-    def explain_start(self, move: Move, past: Past) -> None:
-        """Explain the position of a consumer that has found no committed offset."""
-        origin = max(past.committed or 0, self.last_start_at_end)
-        if move.found_end_ms < 0:
-            self._explain_jump(origin, move, past._replace(former_positions=None) if not move.was_refused else past)
-        else:
-            reason = self.start_reason
-            if past.committed is not None and (past.is_offset_gone or past.has_dropped_offset):
-                is_out_of_range = move.was_refused or past.committed < move.log_start
-                reason = "expired" if not past.has_dropped_offset else "out-of-range" if is_out_of_range else "reset"
-            self._add_skip(origin, move, reason or "latest", is_first_start=reason is None)
+    def note_start(self, move: Move, past: Past) -> None:
+        """Record the position of a consumer that has found no committed offset."""
+        self._note_jump("start", max(past.committed or 0, self.last_start_at_end), move, past)
+        if move.found_end_ms >= 0:
             self.last_start_at_end = move.offset
-        self.start_reason = "latest"
+        self.start_kind = "later"
 
-    def _explain_jump(self, origin: Offset, move: Move, past: Past) -> None:
-        # Sarama and kafka-go compare their offset with the edges of the log, and never fetch out of range.
-        had_offset = origin > 0 or past.committed is not None
-        is_out_of_range = move.was_refused or (had_offset and origin < move.log_start and move.found_end_ms >= 0)
-        former = past.former_positions
-        is_carried_over = origin == 0 and self.claim is None and past.committed is None
-        # A consumer can commit its position in the deleted topic once more, and its successor begins there.
-        is_former_commit = (
-            move.was_refused and past.committed in (former or ()) and self.highest < (past.committed or 0)
-        )
-        is_first = (
-            former is not None
-            and not self.sent
-            and (move.offset in former or is_out_of_range or is_carried_over)
-            and not 0 < origin < move.log_start
-        )
-        if is_first or (is_former_commit and move.offset < (past.committed or 0)):
-            self._add_skip(origin, move, "recreated")
-        else:
-            self._add_skip(origin, move, "out-of-range" if is_out_of_range else "seek")
-
-    def _add_skip(self, origin: Offset, move: Move, reason: SkipReason, *, is_first_start: bool = False) -> None:
-        origin = max(origin, move.log_start)
-        if origin < move.offset:
-            self.skips.append(Skip(origin, move.offset, reason, move.epoch, is_first_start))
+    def _note_jump(self, kind: JumpKind, origin: Offset, move: Move, past: Past, log_end: Offset | None = None) -> None:
+        if max(origin, move.log_start) < move.offset:
+            facts = self.start_kind, self.claim is not None, bool(self.sent), self.highest, log_end
+            self.jumps.append(Jump(kind, origin, move, past, *facts))
 
     # --- commits ---
 
@@ -378,16 +312,13 @@ class Trail:
         """Return True if the consumer has been at this offset."""
         return self.has_position and self.lowest <= offset <= self.highest
 
-    def explain_commit(self, move: Move, past: Past, log_end: Offset | None) -> None:
-        """Explain a consumer's commit of an offset at which it has never been."""
+    def note_unexplained_commit(self, move: Move, past: Past, log_end: Offset | None) -> None:
+        """Record a consumer's commit of an offset at which it has never been."""
         if past.committed in (None, move.offset) and move.offset in (past.former_positions or ()):
-            self._add_skip(0, move, "recreated")
-            return
-        origin = max(past.committed or 0, self.highest if self.has_position else 0)
-        self._explain_jump(origin, move, past)
-        is_recreated = bool(self.skips) and self.skips[-1][1:3] == (move.offset, "recreated")
-        if log_end is not None and not is_recreated:
-            self._add_skip(max(origin, log_end), move, "beyond-end")
+            self._note_jump("carried-over", 0, move, past)
+        else:
+            origin = max(past.committed or 0, self.highest if self.has_position else 0)
+            self._note_jump("commit", origin, move, past, log_end)
 
     def confirm(self, offset: Offset, producer_id: ProducerId | None = None) -> None:
         """Confirm the pending records that a commit passes, and abandoned ones if it can mean only those."""
@@ -415,7 +346,7 @@ class Trail:
     def reset(self, move: Move, past: Past, now_ms: int) -> None:
         """Follow an offset that a tool has set."""
         deleted_end = max((end for each in self.deleted.values() for _, end, _ in each), default=0)
-        self._add_skip(max(past.committed or 0, self.last_start_at_end, deleted_end), move, "reset")
+        self._note_jump("reset", max(past.committed or 0, self.last_start_at_end, deleted_end), move, past)
         self.last_start_at_end, self.reset_ms = min(self.last_start_at_end, move.offset), now_ms
 
     # --- deletions, and the limit on memory ---

@@ -5,8 +5,9 @@ from functools import cached_property
 from math import inf
 from typing import NamedTuple
 
+from minikafka.broker.clients.jumps import Skip, explain_jumps
 from minikafka.broker.clients.record_sets import RecordSet, offsets_in_log
-from minikafka.broker.clients.trail import Skip, Trail
+from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.missed.missed_range import MissReason
 from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.core.base.ids import LeaderEpoch, Offset
@@ -128,7 +129,7 @@ class PartitionGaps:
     def _newest_skips(self) -> list[tuple[range, Skip]]:
         """Ranges that do not overlap, each with the last skip that has passed it."""
         covered, found = NumberRanges(), []
-        for skip in reversed(self._trail.skips):
+        for skip in reversed(list(explain_jumps(self._trail.jumps))):
             found += [(part, skip) for part in covered.gaps_within(skip.start, skip.end)]
             covered.add(skip.start, skip.end - skip.start)
         return found

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from minikafka.broker.clients import jumps
 from minikafka.broker.clients.group_ledger import GroupLedger
 from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.missed.miss_finder import MissFinder
@@ -17,13 +18,9 @@ SEEDS += (2367, 2445, 2566, 2589, 2627, 2628, 3099, 3398, 3993, 5481, 6298, 6928
 """From 7 on, each has shown a bug, most of them with `assign()` or a re-created topic."""
 
 
-def name_every_skip_a_seek(trail, origin, move, reason, add_skip=Trail._add_skip, **options):
-    add_skip(trail, origin, move, "seek", **options)
-
-
 PLANTED_BUGS = {
     "deletions are not noted": ("not listed", GroupLedger, "on_deleting", lambda *_: None),
-    "every skip is a seek": ("wrong reason", Trail, "_add_skip", name_every_skip_a_seek),
+    "every skip is a seek": ("wrong reason", jumps, "reason_of", lambda jump: "seek"),
     "a commit confirms nothing": ("was received", Trail, "confirm", lambda *_: None),
     "markers count as records": (
         "no readable record",

@@ -9,6 +9,7 @@ from minikafka.broker.clients.claims import Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Lookup
 from minikafka.broker.clients.fetch_follower import FetchFollower
 from minikafka.broker.clients.group_ledger import GroupLedger
+from minikafka.broker.clients.jumps import explain_jumps
 from minikafka.core.base.ids import TopicPartition
 
 ORDERS, TOPIC_ID = TopicPartition("orders", 0), UUID(int=7)
@@ -44,4 +45,4 @@ def test_late_fetch_of_a_revoked_partition_is_attributed_to_the_former_owner_and
     assert first in connections[late_ms].owners_in("billing")
     assert second in connections[200].owners_in("billing")
     for trail in ledger.trails_of(ledger.groups["billing"].progress[TOPIC_ID, 0]):
-        assert [each[:3] for each in trail.skips] == [(0, 3, "latest")]
+        assert [each[:3] for each in explain_jumps(trail.jumps)] == [(0, 3, "latest")]
