@@ -37,11 +37,11 @@ def record_fetch(
     reader = replicas.clients.connection(context.connection_record_id, context.client_id)
     if reader is None:
         return None
-    reader.is_read_committed = request.isolation_level == READ_COMMITTED
     if reader.stale_responses:
         _record_used_responses(replicas, reader, targets, idle)
     # Equal to `unadvanced_monotonic_ms` at the arrival of the request, without reading the clock again.
-    reader.on_fetch(partitions, context.received_ms - replicas.clock.advanced_by_ms)
+    now_ms = context.received_ms - replicas.clock.advanced_by_ms
+    reader.on_fetch(partitions, now_ms, is_read_committed=request.isolation_level == READ_COMMITTED)
     readings = reader.readings
     for key, target in targets.items():
         reading = readings.get(key)
@@ -124,11 +124,9 @@ def _note_delivery(
         if reading is None:
             return
     if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:
-        reading.end = batches[-1].last_offset + 1
+        reading.advance(batches[-1].last_offset + 1, reading.epoch, records_end)
     else:
-        replicas.clients.fetches.on_sent(reading, batches)
-    if records_end:
-        reading.records_end = records_end
+        replicas.clients.fetches.on_sent(reading, batches, records_end)
 
 
 def record_unless_replaced(

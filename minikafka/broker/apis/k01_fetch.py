@@ -142,7 +142,7 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
     else:
         _wait_for_records(operation, request, context, targets, session, idle)
         if reader is not None:
-            reader.waiting_fetch = operation.answer
+            reader.on_fetch_waits(operation.answer)
         return operation.answer
     return operation.answer.result()
 

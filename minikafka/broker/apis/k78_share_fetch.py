@@ -162,7 +162,7 @@ async def _fetch(request: ShareFetchRequest, context: RequestContext, session: S
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)
         if reader is not None:
-            reader.waiting_fetch = fetch.answer
+            reader.on_fetch_waits(fetch.answer)
     fetched = await wait_for(fetch.answer)
     if reader is not None:  # by now the partitions have their start offsets
         now_ms = broker.clock.unadvanced_monotonic_ms()

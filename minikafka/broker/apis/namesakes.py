@@ -39,7 +39,7 @@ async def wait_for_namesakes(
         return
     deadline_ms = clock.monotonic_ms() + _longest_hold_ms(consumer, coordinator, clock.monotonic_ms())
     for claim in claims:
-        claim.is_held = True
+        claim.set_held(is_held=True)
     try:
         # Several may wake at once, and the first of them then holds the others.
         while (left_ms := min(pause_ms(), deadline_ms - clock.monotonic_ms())) > 0:
@@ -47,7 +47,7 @@ async def wait_for_namesakes(
             await wait_for(broker.purgatory.wait_until(lambda: pause_ms() <= 0, [table.changed], until_ms))
     finally:
         for claim in claims:
-            claim.is_held = False
+            claim.set_held(is_held=False)
 
 
 def expected_hold_ms(context: RequestContext, key: MemberKey, coordinator: GroupCoordinator) -> int:

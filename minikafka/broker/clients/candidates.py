@@ -59,7 +59,7 @@ def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
     until_ms = opened_ms + (CONNECT_MS if is_start else RECONNECT_MS)
     for latest in (running if claim.is_revoked else running or seats)[-1:]:
         if latest.is_unused or (is_start and latest.is_weak):
-            latest.opened_ms, latest.rivals_until_ms = opened_ms, until_ms
+            latest.reopen(opened_ms, until_ms)
         if all(each.is_open or each.has_left for each in latest.occupants):
             if not latest.is_confirmed and connection not in latest.candidates:
                 yield latest

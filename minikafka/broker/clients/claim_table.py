@@ -4,7 +4,6 @@ The claims of a consumer are removed when it disconnects, so a finished group co
 """
 
 from collections.abc import Iterable, Iterator, Mapping
-from math import inf
 
 from minikafka.broker.clients.claims import Claim, Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading
@@ -33,12 +32,12 @@ class ClaimTable:
         assigned = {each: self._renewed_claim(consumer, each, now_ms) for each in partitions}
         formers = [*self._of_group(consumer.group, each) for each in assigned]
         for former in (*formers, *self._claims_of.get(consumer, {}).values()):
-            former.revoked_ms = min(former.revoked_ms, now_ms)
+            former.revoke(now_ms)
         for claim in assigned.values():
-            claim.revoked_ms = inf
+            claim.reinstate()
             if self.claim_of(consumer, claim.partition) is not claim:
                 self.add(claim)
-        consumer.is_assigned = True
+        consumer.set_assigned(is_assigned=True)
         self.changed.notify_watchers()
 
     def _renewed_claim(self, consumer: Consumer, partition: TopicPartition, now_ms: int) -> Claim:
@@ -46,7 +45,7 @@ class ClaimTable:
         claim = self.claim_of(consumer, partition)
         if claim is None or claim.question is None or claim.takers or claim.is_served():
             return Claim(consumer, partition, now_ms, self.latest_readings(consumer.group, partition))
-        claim.is_kept = True
+        claim.keep_over_rebalance()
         return claim
 
     def on_asked(self, asker: Consumer, at: TopicPartition, question: Question, *, is_tool: bool) -> Claim | None:
@@ -64,15 +63,14 @@ class ClaimTable:
             return None
         elif claim.question is not None and not claim.is_kept:
             if not claim.takers:
-                claim.question = claim.question._replace(offset=question.offset)
+                claim.on_asked(claim.question._replace(offset=question.offset), is_new_evidence=False)
             return None
         elif claim.has_presumed_takers():
-            claim.is_kept = False
-            claim.question = question  # for the consumer's real connection, if the presumption is wrong
+            claim.on_asked(question, is_new_evidence=False)  # for its real connection, if the presumption is wrong
             return claim
         elif claim.takers:  # a fetch from its former position was still under way
             claim = self.add(Claim(claim.consumer, at, question.answered_ms, claim.latest_readings()))
-        claim.at_ms, claim.question, claim.is_kept = question.answered_ms, question, False
+        claim.on_asked(question)
         self._starting.pop(claim, None)
         self._starting[claim] = None
         return claim
@@ -81,7 +79,7 @@ class ClaimTable:
         """Remove the claims of a consumer."""
         for claim in list(self._claims_of.get(consumer, {}).values()):
             self._remove(claim)
-        consumer.is_assigned = False
+        consumer.set_assigned(is_assigned=False)
         self.changed.notify_watchers()
 
     def claim_of(self, consumer: Consumer, partition: TopicPartition) -> Claim | None:

@@ -69,6 +69,28 @@ class Claim:
         """True if the consumer no longer has the partition."""
         return self.revoked_ms < inf
 
+    def revoke(self, now_ms: int) -> None:
+        """Note that an assignment has taken the partition from the consumer."""
+        self.revoked_ms = min(self.revoked_ms, now_ms)
+
+    def reinstate(self) -> None:
+        """Note that the consumer's new assignment has the partition."""
+        self.revoked_ms = inf
+
+    def keep_over_rebalance(self) -> None:
+        """Note that a rebalance has followed its question."""
+        self.is_kept = True
+
+    def on_asked(self, question: Question, *, is_new_evidence: bool = True) -> None:
+        """Note the committed offset that the consumer has been given."""
+        self.question, self.is_kept = question, False
+        if is_new_evidence:
+            self.at_ms = question.answered_ms
+
+    def set_held(self, *, is_held: bool) -> None:
+        """Note whether its OffsetFetch is waiting for a namesake."""
+        self.is_held = is_held
+
     def possible_takers(self) -> list[Reading]:
         """Return the takers that have not turned out to read for others."""
         return [each for each, start in self.takers.items() if each.connection in start.seat.occupants]

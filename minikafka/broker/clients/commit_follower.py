@@ -55,15 +55,14 @@ class CommitFollower:
         """Follow a commit, and let it settle which connections are the group's."""
         progress = self._ledger.progress(group, topic.topic_id, commit.partition, topic)
         progress.catch_up(ends_steady=True)
-        progress.is_committed_in_transaction = commit.producer_id is not None
         self._note_committer(progress, commit, now_ms)
         move = Move(commit.offset, topic.partitions[commit.partition.partition].leader_epoch)
         if commit.offset < 0:
-            progress.has_dropped_offset = True
+            progress.on_offset_dropped()
         elif commit.connection is None or commit.consumer is None:
             progress.reset(move, now_ms)
             for trail in progress.trails if commit.is_members or commit.producer_id is not None else ():
-                trail.known_from = max(trail.known_from, commit.offset)  # its fetches were not seen
+                trail.begin_at(max(trail.known_from, commit.offset))  # its fetches were not seen
         elif self._explain_commit(group, progress, topic.topic_id, commit, move, now_ms):
             is_retry = commit.consumer.refused_commits.pop(commit.partition, None) == commit.offset
             progress.commit(commit.offset, commit.producer_id, commit.connection, is_retry=is_retry)
@@ -81,7 +80,8 @@ class CommitFollower:
             or bool(self._ledger.claims.claim_of(consumer, commit.partition))
         )
         client_id = commit.client_id if tenure is None else tenure.client_id
-        progress.committer = Committer(client_id, commit.member_id, tenure, has_partition)
+        committer = Committer(client_id, commit.member_id, tenure, has_partition)
+        progress.note_committer(committer, is_transaction=commit.producer_id is not None)
         # A transaction need not name the member for which it commits.
         for each in [tenure] if tenure or commit.producer_id is None else [trail.tenure for trail in progress.trails]:
             if each is not None:
@@ -184,7 +184,7 @@ class CommitFollower:
         trails = [each for each in progress.trails if each.claim is not claim]
         for trail in trails:
             trail.note_start(move._replace(found_end_ms=found_ms), progress.past)
-            trail.pending = []
+            trail.drop_pending()
         return trails
 
     def _adopt(

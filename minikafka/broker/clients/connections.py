@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from math import inf
 from typing import Any, Literal, NamedTuple
+
+from msgspec import Struct, field
 
 from minikafka.broker.clients.record_sets import RANGES_MAX, RecordSet
 from minikafka.broker.net.connection import Connection
@@ -71,8 +72,7 @@ class Move(NamedTuple):
         return self.offset if self.refused is None else self.refused
 
 
-@dataclass(slots=True)
-class Delivery:
+class Delivery(Struct):
     """The records of a partition that a connection has got in one of its last two fetches of it.
 
     Attributes:
@@ -85,8 +85,7 @@ class Delivery:
     has_fetched_again: bool = False
 
 
-@dataclass(slots=True)
-class Membership:
+class Membership(Struct):
     """What a connection has done under one member id.
 
     Attributes:
@@ -99,9 +98,18 @@ class Membership:
     leave_reason: str | None = None
     tenure: Tenure | None = None
 
+    def on_accepted(self, *, is_join: bool) -> None:
+        """Note that the coordinator has accepted a request of the member."""
+        self.was_accepted = True
+        if is_join:
+            self.leave_reason = None
 
-@dataclass(slots=True, eq=False)
-class Consumer:
+    def on_left(self, reason: str, tenure: Tenure | None) -> None:
+        """Note that the member has left, and the tenure that this has ended, if any."""
+        self.leave_reason, self.tenure = reason, tenure or self.tenure
+
+
+class Consumer(Struct, eq=False):
     """A client that uses a group: a member, a consumer with `assign()`, or a tool that reads or sets offsets.
 
     Attributes:
@@ -127,12 +135,12 @@ class Consumer:
     has_left_group: bool = False
     is_assigned: bool = False
     is_lost_in_crowd: bool = False
-    asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
+    asked_ms: dict[TopicPartition, int] = {}
     first_commit_ms: int | None = None
-    commits: dict[TopicPartition, Offset] = field(default_factory=dict)
-    refused_commits: dict[TopicPartition, Offset] = field(default_factory=dict)
-    readers: dict[ClientConnection, None] = field(default_factory=dict)
-    seats: dict[Seat, None] = field(default_factory=dict)
+    commits: dict[TopicPartition, Offset] = {}
+    refused_commits: dict[TopicPartition, Offset] = {}
+    readers: dict[ClientConnection, None] = {}
+    seats: dict[Seat, None] = {}
 
     @property
     def client_id(self) -> str:
@@ -179,9 +187,45 @@ class Consumer:
         """Return the readings of a partition on the connections that may be its own."""
         return [each.partitions[partition] for each in self.readers if partition in each.partitions]
 
+    def on_request(self, connection: ClientConnection, now_ms: int) -> None:
+        """Note a request to the coordinator, which may have come on a new connection."""
+        self.last_seen_ms = now_ms
+        if self.connection is not connection and self.client_id == connection.client_id:
+            self.connection, connection.consumers[self.group] = connection, self
 
-@dataclass(slots=True, eq=False)
-class Seat:
+    def on_joined(self, member_id: str, now_ms: int) -> Tenure:
+        """Return the tenure of a member that joins its group, which is new unless the last one goes on."""
+        self.member_id, self.has_left_group, former = member_id, False, self.tenure
+        if former is not None:
+            if former.departure is None and former.member_id == member_id:
+                return former
+            former.on_returned()
+        self.tenure = Tenure(member_id, self.client_id, now_ms, now_ms, now_ms)
+        return self.tenure
+
+    def on_left(self) -> None:
+        """Note that it has left its group."""
+        self.has_left_group = True
+
+    def set_assigned(self, *, is_assigned: bool) -> None:
+        """Note whether its claims are those of its assignment."""
+        self.is_assigned = is_assigned
+
+    def on_commit(self, now_ms: int) -> None:
+        """Note a commit that a coordinator has accepted."""
+        if self.first_commit_ms is None:
+            self.first_commit_ms = now_ms
+
+    def lose_in_crowd(self) -> None:
+        """Stop looking for its connections."""
+        self.is_lost_in_crowd = True
+
+    def forget_topics(self, topics: Container[str]) -> None:
+        """Forget that it has asked for the offsets of some topics."""
+        self.asked_ms = {key: at_ms for key, at_ms in self.asked_ms.items() if key.topic not in topics}
+
+
+class Seat(Struct, eq=False):
     """One connection of a consumer, which is any of the candidates, or has not come yet.
 
     Attributes:
@@ -191,7 +235,7 @@ class Seat:
         candidates: each with True if it has begun where the consumer had to, in all its partitions.
         reset_edges: where each candidate has gone without a valid offset, which shows its `auto.offset.reset`.
         is_confirmed: a commit has shown that the consumer's connection is among the candidates.
-        occupants: the candidates that may fill it. Only `seats.py` changes this and `may_be_vacant`.
+        occupants: the candidates that may fill it. `seats.py` derives this and `may_be_vacant`.
     """
 
     consumer: Consumer
@@ -199,10 +243,10 @@ class Seat:
     opened_ms: int
     rivals_until_ms: int = 0
     is_optional: bool = False
-    candidates: dict[ClientConnection, bool] = field(default_factory=dict)
-    reset_edges: dict[ClientConnection, LogEdge] = field(default_factory=dict)
+    candidates: dict[ClientConnection, bool] = {}
+    reset_edges: dict[ClientConnection, LogEdge] = {}
     is_confirmed: bool = False
-    occupants: dict[ClientConnection, None] = field(default_factory=dict)
+    occupants: dict[ClientConnection, None] = {}
     may_be_vacant: bool = True
 
     @property
@@ -240,6 +284,22 @@ class Seat:
             del self.occupants[connection]
             self.consumer.readers.pop(connection, None)
 
+    def set_occupants(self, occupants: Iterable[ClientConnection], *, may_be_vacant: bool) -> None:
+        """Store the result of a matching."""
+        self.occupants, self.may_be_vacant = dict.fromkeys(occupants), may_be_vacant
+
+    def reopen(self, opened_ms: int, rivals_until_ms: int) -> None:
+        """Accept new candidates, because the consumer starts again."""
+        self.opened_ms, self.rivals_until_ms = opened_ms, rivals_until_ms
+
+    def require(self) -> None:
+        """Note that the consumer does need this connection."""
+        self.is_optional = False
+
+    def confirm(self) -> None:
+        """Note that the consumer's connection is among the candidates."""
+        self.is_confirmed, self.is_optional = True, False
+
     def hand_to(self, consumer: Consumer) -> None:
         """Make it the seat of another consumer in the same group."""
         self.consumer, consumer.seats[self] = consumer, None
@@ -247,8 +307,7 @@ class Seat:
             connection.note_owners()
 
 
-@dataclass(slots=True, eq=False)
-class Reading:
+class Reading(Struct, eq=False):
     """The fetches of one partition on one connection. A run is a series of them, each at the end of the last response.
 
     Attributes:
@@ -273,8 +332,8 @@ class Reading:
     start: Offset
     end: Offset
     is_recreated: bool = False
-    move: Move = field(init=False)
-    seats: dict[Seat, None] = field(default_factory=dict)
+    move: Move = Move(0, NO_LEADER_EPOCH)
+    seats: dict[Seat, None] = {}
     origin: LogEdge | None = None
     run_origin: LogEdge | None = None
     previous_end: Offset = -1
@@ -282,7 +341,7 @@ class Reading:
     records_end: Offset = 0
     earlier: RecordSet = field(default_factory=RecordSet)
     known_from: Offset = 0
-    runs: dict[Offset, Run] = field(default_factory=dict)
+    runs: dict[Offset, Run] = {}
     run_count: int = 0
 
     @property
@@ -305,6 +364,26 @@ class Reading:
         yield from self.runs.values()
         if self.start < self.records_end:
             yield Run(self.start, self.records_end, 1)
+
+    def note_move(self, move: Move, origin: LogEdge | None) -> None:
+        """Store the facts about the start of the current run."""
+        self.move, self.run_origin = move, origin
+        if not self.run_count:
+            self.origin = origin
+
+    def share_topic_id(self, topic_id: TopicId) -> None:
+        """Keep the replica's own object for the topic id, because each delivery compares the two by identity."""
+        self.topic_id = topic_id
+
+    def advance(self, end: Offset, epoch: LeaderEpoch, records_end: Offset = 0) -> None:
+        """Continue the current run with a response; `records_end` is 0 if that has only markers."""
+        self.end, self.epoch = end, epoch
+        if records_end:
+            self.records_end = records_end
+
+    def forget_runs(self) -> None:
+        """Forget where it has been, because a restore has undone that."""
+        self.first_offset, self.origin, self.runs, self.records_end = self.end, None, {}, 0
 
     def begin_run(self, offset: Offset) -> None:
         """Fold the current run into the earlier ones."""
@@ -335,8 +414,7 @@ class PartitionFetch(NamedTuple):
     delivery: Delivery | None
 
 
-@dataclass(slots=True, eq=False)
-class ClientConnection:
+class ClientConnection(Struct, eq=False):
     """One connection of a client, or all calls with one client id from within this process.
 
     Attributes:
@@ -347,7 +425,7 @@ class ClientConnection:
         has_lost_broker: True if it has ended together with its broker.
         last_exchanges: by API key, the last entry that it has added to the journal of requests.
         consumers: by group, the clients that have used it to reach their coordinator.
-        owners: by group, the consumers for which it may fetch. Only `Ownership` changes this and the next three.
+        owners: by group, the consumers for which it may fetch. `Ownership` decides on this and the next three.
         may_have_no_group: True if it may also fetch for none of `owners`.
         is_proven: True if no later fact can change `owners`.
         seats: those for which it is a candidate.
@@ -367,19 +445,19 @@ class ClientConnection:
     has_left: bool = False
     has_lost_broker: bool = False
 
-    last_exchanges: dict[int, tuple[Any, ...]] = field(default_factory=dict)
+    last_exchanges: dict[int, tuple[Any, ...]] = {}
     produce_count: int = 0
-    written_topics: dict[Any, None] = field(default_factory=dict)
+    written_topics: dict[Any, None] = {}
     last_written: Any = None
-    described_topics: dict[str, None] = field(default_factory=dict)
+    described_topics: dict[str, None] = {}
     transactional_id: str | None = None
-    memberships: dict[MemberKey, Membership] = field(default_factory=dict)
-    consumers: dict[str, Consumer] = field(default_factory=dict)
+    memberships: dict[MemberKey, Membership] = {}
+    consumers: dict[str, Consumer] = {}
 
-    owners: dict[str, Consumer] = field(default_factory=dict)
+    owners: dict[str, Consumer] = {}
     may_have_no_group: bool = False
     is_proven: bool = False
-    seats: dict[Seat, None] = field(default_factory=dict)
+    seats: dict[Seat, None] = {}
 
     first_lookup_ms: float = inf
     first_fetch_ms: float = inf
@@ -387,14 +465,14 @@ class ClientConnection:
     is_read_committed: bool = False
     is_share_consumer: bool = False
     waiting_fetch: Deferred[Any] | None = None
-    fetch_times: dict[Any, int] = field(default_factory=dict)
-    deliveries: dict[Any, Delivery] = field(default_factory=dict)
-    stale_responses: dict[Any, tuple[Offset, Sequence[Batch]]] = field(default_factory=dict)
-    readings: dict[Any, Reading] = field(default_factory=dict)
-    partitions: dict[TopicPartition, Reading] = field(default_factory=dict)
-    lookups: dict[tuple[TopicPartition, LogEdge], Lookup] = field(default_factory=dict)
-    refused_offsets: dict[TopicPartition, Offset] = field(default_factory=dict)
-    out_of_range: dict[TopicPartition, None] = field(default_factory=dict)
+    fetch_times: dict[Any, int] = {}
+    deliveries: dict[Any, Delivery] = {}
+    stale_responses: dict[Any, tuple[Offset, Sequence[Batch]]] = {}
+    readings: dict[Any, Reading] = {}
+    partitions: dict[TopicPartition, Reading] = {}
+    lookups: dict[tuple[TopicPartition, LogEdge], Lookup] = {}
+    refused_offsets: dict[TopicPartition, Offset] = {}
+    out_of_range: dict[TopicPartition, None] = {}
 
     @property
     def is_open(self) -> bool:
@@ -421,8 +499,54 @@ class ClientConnection:
         self.owners = {each.group: each for each in owners}
         self.may_have_no_group &= bool(owners)
 
-    def on_fetch(self, keys: Mapping[Any, object], now_ms: int) -> None:
+    def set_may_have_no_group(self, *, may_have_no_group: bool) -> None:
+        """Store whether a matching leaves it over."""
+        self.may_have_no_group = may_have_no_group
+
+    def prove(self) -> None:
+        """Note that no later fact can change its owners."""
+        self.is_proven = True
+
+    def on_first_request(self, client_id: str | None) -> None:
+        """Note its client id."""
+        self.client_id, self.is_named = client_id or "", True
+
+    def on_closed(self, now_ms: int, *, by_client: bool, with_broker: bool) -> None:
+        """Note its end."""
+        self.socket = self.waiting_fetch = None
+        self.stale_responses.clear()
+        self.closed_ms, self.has_left, self.has_lost_broker = now_ms, by_client, with_broker and not by_client
+
+    def on_produce(self, topics: Iterable[Any]) -> None:
+        """Note the topics of a Produce request."""
+        self.produce_count += 1
+        for topic in topics:
+            label = topic.name or topic.topic_id
+            if label is not self.last_written:  # the hash of a topic id is slow
+                self.last_written = label
+                if label not in self.written_topics:
+                    put_newest(self.written_topics, label, None)
+
+    def on_transaction_request(self, transactional_id: str) -> None:
+        """Note the transactional id that it uses."""
+        self.transactional_id = transactional_id
+
+    def on_lookup(self, partition: TopicPartition, edge: LogEdge, lookup: Lookup) -> None:
+        """Note that ListOffsets has returned the start or the end of a log."""
+        self.first_lookup_ms = min(self.first_lookup_ms, lookup.at_ms)
+        put_newest(self.lookups, (partition, edge), lookup)
+
+    def on_share_fetch(self) -> None:
+        """Note that it belongs to a member of a share group."""
+        self.is_share_consumer = True
+
+    def on_fetch_waits(self, response: Deferred[Any]) -> None:
+        """Note that its last fetch has no response yet."""
+        self.waiting_fetch = response
+
+    def on_fetch(self, keys: Mapping[Any, object], now_ms: int, *, is_read_committed: bool = False) -> None:
         """Note a fetch of some partitions."""
+        self.is_read_committed = is_read_committed
         if self.last_fetch_ms < 0:
             self.first_fetch_ms = now_ms
         elif len(self.fetch_times) > 10 * NAMES_MAX:
@@ -465,7 +589,7 @@ class ClientConnection:
         for consumer in self.consumers.values():
             consumer.commits.clear()
         for reading in self.readings.values():
-            reading.first_offset, reading.origin, reading.runs, reading.records_end = reading.end, None, {}, 0
+            reading.forget_runs()
 
 
 def put_newest(table: dict[Any, Any], key: object, value: object, size_max: int = NAMES_MAX) -> None:

@@ -1,4 +1,4 @@
-"""Notes how the members of groups begin and end."""
+"""Notes how the members of groups end."""
 
 from minikafka.broker.clients.handovers import Departure, Tenure
 lazy from minikafka.broker.clients.connections import Consumer
@@ -9,17 +9,6 @@ _TOLERANCE = 0.9
 """The share of a timeout that counts as all of it, because a client starts its timer before the brokers see anything."""
 _LATENESS = 1.25
 """A client notices within this multiple of the timeout that its application has not polled."""
-
-
-def begin_tenure(consumer: Consumer, now_ms: int) -> Tenure:
-    """Return the tenure of a member, which is new unless the last one goes on."""
-    former = consumer.tenure
-    if former is not None:
-        if former.departure is None and former.member_id == consumer.member_id:
-            return former
-        former.has_returned = True
-    consumer.tenure = Tenure(consumer.member_id, consumer.client_id, now_ms, now_ms, now_ms)
-    return consumer.tenure
 
 
 def classify_expiry(consumer: Consumer) -> Departure:
@@ -34,7 +23,7 @@ def end_tenure(tenure: Tenure, departure: Departure, group: GroupHistory, writes
     """Note a departure, and whether the member has held uncommitted records for its rebalance timeout."""
     for progress in group.progress.values():
         progress.catch_up()  # an earlier handover must not be blamed on this departure
-    tenure.departure, tenure.departed_ms = departure, now_ms
+    tenure.on_departed(departure, now_ms)
     since_ms = now_ms - _TOLERANCE * tenure.rebalance_timeout_ms
     for progress in group.progress.values() if tenure.joined_ms <= since_ms else ():
         for trail in progress.trails:
@@ -43,6 +32,7 @@ def end_tenure(tenure: Tenure, departure: Departure, group: GroupHistory, writes
                 continue
             delivery = reading.connection.deliveries.get(reading.key)
             if delivery is not None and now_ms - _LATENESS * tenure.rebalance_timeout_ms <= delivery.at_ms <= since_ms:
-                tenure.has_held_records = tenure.has_left_on_time = True
-            elif tenure.advanced_before_ms <= since_ms:  # one automatic commit can still follow the last poll
-                tenure.has_held_records |= writes.was_stored_by(progress.partition, first, since_ms)
+                tenure.note_held_records(has_left_on_time=True)
+            # One automatic commit can still follow the last poll.
+            elif tenure.advanced_before_ms <= since_ms and writes.was_stored_by(progress.partition, first, since_ms):
+                tenure.note_held_records(has_left_on_time=False)

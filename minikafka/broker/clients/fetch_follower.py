@@ -39,10 +39,10 @@ class FetchFollower:
         if reading is None or reading.end != offset:
             self._take_over_refusal(connection, replica, offset)
         if reading is None:
+            began_ms, is_recreated = connection.last_fetch_ms, partition in connection.partitions
             reading = Reading(
-                connection, key, partition, replica.topic_id, connection.last_fetch_ms, offset, offset, offset
+                connection, key, partition, replica.topic_id, began_ms, offset, offset, offset, is_recreated
             )
-            reading.is_recreated = partition in connection.partitions
             reads = self._ledger.reads(replica.topic_id, partition.partition)
             connection.readings[key] = connection.partitions[partition] = reading
             self._note_move(reading, log)
@@ -50,7 +50,7 @@ class FetchFollower:
                 put_newest(reads.unproven, reading, None, READINGS_MAX)
             self._ledger.ownership.on_new_reading(reading)
         else:
-            reading.topic_id = replica.topic_id  # a delivery compares the objects, which is quicker
+            reading.share_topic_id(replica.topic_id)
             if reading.end != offset or partition in connection.out_of_range:
                 self._jump(reading, offset, log)
         connection.out_of_range.pop(partition, None)
@@ -104,13 +104,11 @@ class FetchFollower:
         found_at = partial(self._ledger.found_edge_ms, connection, reading.topic_id, reading.partition)
         found_ms = found_at("latest", offset)
         is_earliest = offset == log.log_start_offset and found_at("earliest", offset) >= 0
-        reading.run_origin = "earliest" if is_earliest else "latest" if found_ms >= 0 else None
-        if not reading.run_count:
-            reading.origin = reading.run_origin
+        origin: LogEdge | None = "earliest" if is_earliest else "latest" if found_ms >= 0 else None
         was_refused = reading.partition in connection.out_of_range
         refused = connection.refused_offsets.get(reading.partition, offset) if was_refused else None
         epoch, start, end = log.epochs.latest_epoch, log.log_start_offset, log.log_end_offset
-        reading.move = Move(offset, epoch, start, found_ms, refused, end, connection.last_fetch_ms)
+        reading.note_move(Move(offset, epoch, start, found_ms, refused, end, connection.last_fetch_ms), origin)
 
     def _followers(self, reading: Reading) -> list[GroupProgress]:
         """Return the entries that follow a reading, ready for a change."""
@@ -121,21 +119,19 @@ class FetchFollower:
             progress.catch_up(ends_steady=True)
         return followers
 
-    def on_sent(self, reading: Reading, batches: Sequence[Batch]) -> None:
-        """Continue a run with batches that may be of a new epoch."""
+    def on_sent(self, reading: Reading, batches: Sequence[Batch], records_end: Offset) -> None:
+        """Continue a run with batches that may be of a new epoch; `records_end` is 0 for only markers."""
         for batch in batches:
-            if batch.leader_epoch != reading.epoch:
-                if reading.start < reading.end:
-                    self._followers(reading)
-                    reading.begin_run(reading.end)
-                reading.epoch = batch.leader_epoch
-            reading.end = batch.next_offset
+            if batch.leader_epoch != reading.epoch and reading.start < reading.end:
+                self._followers(reading)
+                reading.begin_run(reading.end)
+            reading.advance(batch.next_offset, batch.leader_epoch)
+        reading.advance(reading.end, reading.epoch, records_end)
 
     def on_lookup(self, connection: ClientConnection, replica: Replica, edge: LogEdge, lookup: Lookup) -> None:
         """Note that ListOffsets has returned the start or the end of a log."""
         partition, log = replica.topic_partition, replica.log
-        connection.first_lookup_ms = min(connection.first_lookup_ms, lookup.at_ms)
-        put_newest(connection.lookups, (partition, edge), lookup)
+        connection.on_lookup(partition, edge, lookup)
         put_newest(self._ledger.reads(replica.topic_id, partition.partition).looking, connection, None, READINGS_MAX)
         if edge == "earliest":
             return

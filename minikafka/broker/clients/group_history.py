@@ -33,6 +33,22 @@ class KnownMember:
     topics: tuple[str, ...] = ()
     consumer: Consumer | None = field(default=None, compare=False)
 
+    def on_request(self, position: int, connection: int, now_ms: int) -> None:
+        """Note its latest request."""
+        self.last_request, self.connection, self.last_seen_ms = position, connection, now_ms
+
+    def on_connected(self, consumer: Consumer) -> None:
+        """Note the consumer behind it."""
+        self.consumer = consumer
+
+    def subscribe(self, topics: tuple[str, ...]) -> None:
+        """Note a subscription, unless it is empty, because a consumer may unsubscribe before it leaves."""
+        self.topics = topics or self.topics
+
+    def forget_topics(self, topics: Container[str]) -> None:
+        """Remove topics from its subscription."""
+        self.topics = tuple(topic for topic in self.topics if topic not in topics)
+
 
 class FirstTopic(NamedTuple):
     """A topic as it was when a group began to read it.
@@ -96,9 +112,37 @@ class GroupHistory:
     def forget_topics(self, topics: Container[str]) -> None:
         """Remove topics from what its clients have asked for, because their offsets were deleted."""
         for member in self.members.values():
-            member.topics = tuple(topic for topic in member.topics if topic not in topics)
+            member.forget_topics(topics)
         for consumer in self.consumers:
-            consumer.asked_ms = {key: at_ms for key, at_ms in consumer.asked_ms.items() if key.topic not in topics}
+            consumer.forget_topics(topics)
+
+    def on_rebalance(self, now_ms: int) -> None:
+        """Note that a member has joined, or has got its partitions."""
+        self.changed_ms = now_ms
+
+    def on_change(self) -> None:
+        """Note that it no longer equals its copy in a snapshot."""
+        self.saved = None
+
+    def set_removed(self, *, is_removed: bool) -> None:
+        """Note whether its coordinator has removed it."""
+        self.is_removed, self.saved = is_removed, None
+
+    def on_saved(self, saved: GroupHistory | None) -> None:
+        """Remember a copy that equals it, unless a connected client can change it unnoticed."""
+        self.saved = None if self.is_in_use else saved
+
+    def continue_after_restore(self, saved: GroupHistory, running: Container[str]) -> None:
+        """Keep the positions of a running group, without the members and deletions that a restore undoes.
+
+        Args:
+            running: the ids of the members that stay in the group.
+        """
+        self.saved = None
+        self.members = {key: each for key, each in self.members.items() if key in saved.members or key in running}
+        self.consumers = {each: None for each in self.consumers if each in saved.consumers or each.connection.is_open}
+        for key, progress in self.progress.items():
+            progress.continue_after_restore(saved.progress.get(key), self.members, running)
 
     def copy(self) -> GroupHistory:
         """Return a copy that later requests do not change."""
@@ -151,5 +195,5 @@ def _without_undone_deletions(after: GroupProgress, before: GroupProgress, base:
     undone = {key: records - kept.get(key, RecordSet()) for key, records in before.possible_trails()[0].deleted.items()}
     merged = after.copy()
     for trail in merged.trails:
-        trail.deleted = {key: records - undone.get(key, RecordSet()) for key, records in trail.deleted.items()}
+        trail.undo_deletions(undone)
     return merged

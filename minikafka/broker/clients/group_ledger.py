@@ -67,6 +67,11 @@ class PartitionReads:
     looking: dict[ClientConnection, None] = field(default_factory=dict)
     refused: dict[ClientConnection, int] = field(default_factory=dict)
 
+    def forget_ended(self) -> None:
+        """Keep only the readings that go on after a restore."""
+        self.unproven = {each: None for each in self.unproven if each.connection.is_open}
+        self.looking.clear()
+
 
 class GroupLedger:
     """The groups of a cluster.
@@ -126,7 +131,7 @@ class GroupLedger:
             return None
         # `group` would change the order of the groups, over which a caller of `trails_of` may iterate.
         group = self.groups.get(claim.group) or self.group(claim.group)
-        group.saved = None
+        group.on_change()
         return self.progress(group, reading.topic_id, reading.partition)
 
     def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
@@ -137,7 +142,7 @@ class GroupLedger:
         reads = self._partitions.get((replica.topic_id, partition.partition))
         readable: dict[tuple[Offset, Offset], list[Piece]] = {}
         for progress in () if reads is None else reads.groups.values():
-            self.groups[progress.group].saved = None
+            self.groups[progress.group].on_change()
             progress.catch_up()
             for trail in progress.trails:
                 confirmed = trail.confirmed - RecordSet(piece for own in trail.offered.values() for piece in own)
@@ -155,7 +160,7 @@ class GroupLedger:
         reads = self._partitions.pop((replica.topic_id, index), None)
         for progress in () if reads is None else reads.groups.values():
             group = self.groups[progress.group]
-            group.saved = None
+            group.on_change()
             del group.progress[replica.topic_id, index]
             if (first := group.first_topics.get(topic)) is not None and first.partition_count <= index:
                 group.first_topics[topic] = first._replace(partition_count=index + 1)
@@ -199,14 +204,14 @@ class GroupLedger:
         """Take back the commits of an aborted transaction."""
         for progress in self._transactions.pop(producer_id, ()):
             if progress.group in self.groups:
-                self.groups[progress.group].saved = None
+                self.groups[progress.group].on_change()
             progress.end_transaction(producer_id, is_committed=is_committed)
 
     def on_group_removed(self, name: str) -> None:
         """Note that a coordinator no longer has a group. The history stays, to explain an expired offset."""
         self.forgotten.pop(name, None)
         if name in self.groups:
-            self.groups[name].is_removed, self.groups[name].saved = True, None
+            self.groups[name].set_removed(is_removed=True)
 
     def delete_group(self, name: str) -> None:
         """Forget a group, so that a later one of this name begins afresh."""
@@ -223,7 +228,7 @@ class GroupLedger:
             group = GroupHistory(name)
             self._make_room()
         self.groups[name] = group
-        group.saved, group.is_removed = None, False
+        group.set_removed(is_removed=False)
         return group
 
     def _make_room(self) -> None:
@@ -267,7 +272,7 @@ class GroupLedger:
             put_newest(group.first_topics, partition.topic, first)
         key = topic_id, partition.partition
         if key not in group.progress:
-            group.saved = None
+            group.on_change()
             kind: StartKind = "first"
             if first is not None and partition.partition >= first.partition_count:
                 kind = "new-partition"
@@ -286,8 +291,8 @@ class GroupLedger:
             for progress in () if group.saved else list(group.progress.values()):
                 self.trails_of(progress)
             saved[name] = group.saved or group.copy()
-            if group.saved is None and not group.is_in_use:
-                group.saved = saved[name]
+            if group.saved is None:
+                group.on_saved(saved[name])
         return SavedGroups(saved, dict(self.forgotten))
 
     def restore(self, saved: SavedGroups, restoration: Restoration) -> None:
@@ -295,8 +300,7 @@ class GroupLedger:
         self._transactions.clear()
         self.forgotten = dict(saved.forgotten)
         for reads in self._partitions.values():
-            reads.unproven = {each: None for each in reads.unproven if each.connection.is_open}
-            reads.looking.clear()
+            reads.forget_ended()
         self._left_open = {
             name: saved.groups.get(name) for name in sorted(restoration.left_open) if name in self.groups
         }
@@ -307,7 +311,8 @@ class GroupLedger:
         ):
             group, former = self.groups.get(name), saved.groups.get(name)
             if group is not None and name in restoration.groups:
-                _continue_after_restore(group, former or GroupHistory(name), restoration)
+                running = {member_id for own, member_id in restoration.members if own == name}
+                group.continue_after_restore(former or GroupHistory(name), running)
             else:
                 self._put_back(name, former)
         self._partitions = {key: reads for key, reads in self._partitions.items() if reads.unproven or reads.groups}
@@ -320,18 +325,14 @@ class GroupLedger:
         if saved is None and not running:
             return
         group = self.groups[name] = GroupHistory(name) if saved is None else saved.copy()
-        group.consumers |= running
-        group.saved = None if group.is_in_use else saved
+        group.consumers.update(running)
+        group.on_saved(saved)
         for topic in group.subscriptions:
             self._subscribers.setdefault(topic, {})[name] = None
         for key, progress in group.progress.items():
             self.reads(*key).groups[name] = progress
             for trail in progress.trails:
-                trail.cursors = {each: cursor for each, cursor in trail.cursors.items() if each.connection.is_open}
-                trail.tenure = None  # the restore removes its member, which explains nothing
-                for reading in trail.cursors:
-                    trail.credit(reading)
-                    trail.start = min(trail.start, reading.end)
+                trail.resume_after_restore()
 
 
 def merge_groups(base: SavedGroups, before: SavedGroups, after: SavedGroups) -> SavedGroups:
@@ -346,25 +347,3 @@ def merge_groups(base: SavedGroups, before: SavedGroups, after: SavedGroups) -> 
 def _consumers_of(group: GroupHistory) -> Iterator[Consumer]:
     yield from group.consumers
     yield from (each.consumer for each in group.members.values() if each.consumer is not None)
-
-
-def _continue_after_restore(group: GroupHistory, saved: GroupHistory, restoration: Restoration) -> None:
-    """Keep the positions of a running group, without the members and deletions that a restore undoes."""
-    group.saved = None
-    group.members = {
-        key: each
-        for key, each in group.members.items()
-        if key in saved.members or (group.name, key) in restoration.members
-    }
-    group.consumers = {each: None for each in group.consumers if each in saved.consumers or each.connection.is_open}
-    for key, progress in group.progress.items():
-        former = saved.progress.get(key)
-        progress.rewind = None if former is None else former.rewind
-        for trail in progress.trails:
-            trail.deleted = {} if former is None else dict(former.possible_trails()[0].deleted)
-            trail.handovers = () if former is None else former.possible_trails()[0].handovers
-            trail.stints[:] = [
-                each for each in trail.stints if not each.tenure or each.tenure.member_id in group.members
-            ]
-            if trail.tenure is not None and (group.name, trail.tenure.member_id) not in restoration.members:
-                trail.tenure = None

@@ -4,6 +4,7 @@ A connection that may be the group's adds a trail, and a commit removes those th
 `check_invariants` states what holds after each of these steps.
 """
 
+from collections.abc import Container
 from dataclasses import dataclass, field, replace
 from math import inf
 
@@ -110,7 +111,7 @@ class GroupProgress:
         if self.committed is None:
             self.committed = offset
             for trail in self.trails:
-                trail.known_from = offset
+                trail.begin_at(offset)
 
     # --- positions ---
 
@@ -131,7 +132,8 @@ class GroupProgress:
             # The consumer goes on there even if it drops what it has prefetched, so no later commit can confirm that.
             for trail in self.trails:
                 if trail.pending and trail.end == offset:
-                    trail.pending, self.doubtful_commit = [], trail.end
+                    trail.drop_pending()
+                    self.doubtful_commit = trail.end
 
     def take(self, claim: Claim, seat: Seat, reading: Reading) -> None:
         """Let a reading meet a claim in the trails in which its connection fills a seat."""
@@ -195,7 +197,7 @@ class GroupProgress:
             if twin is None:
                 self.trails.append(trail)
             else:
-                twin.assumed = {key: twin.choices(key) | trail.choices(key) for key in self.offers}
+                twin.absorb(trail, self.offers)
         for seat, offered in list(self.offers.items()):
             if len({each.choices(seat) for each in self.trails}) == 1 and not any(each.is_open for each in offered):
                 del self.offers[seat]
@@ -217,6 +219,31 @@ class GroupProgress:
         self.rewind = rewind._replace(is_deliberate=rewind.kind == "commit" and (is_deliberate or rewind.is_deliberate))
 
     # --- commits ---
+
+    def note_committer(self, committer: Committer, *, is_transaction: bool) -> None:
+        """Note who has made a commit."""
+        self.committer, self.is_committed_in_transaction = committer, is_transaction
+
+    def on_offset_dropped(self) -> None:
+        """Note the commit of a negative offset."""
+        self.has_dropped_offset = True
+
+    def on_commit_lost(self, offset: Offset) -> None:
+        """Note that a new coordinator has loaded an earlier offset than the last commit."""
+        self.rewind = Rewind("lost", offset, self.committed or 0)
+
+    def commit_if_steady(self, offset: Offset, connection: ClientConnection) -> bool:
+        """Store a commit that only follows the run that the last one did; return False for any other."""
+        steady = self.steady
+        if (
+            steady is None
+            or self.steady_connection is not connection
+            or not (self.committed or 0) <= offset <= steady.end
+        ):
+            return False
+        self.has_committed_end |= 0 < steady.records_end <= offset
+        self.committed = offset
+        return True
 
     def settle(self, explaining: list[Trail]) -> dict[Seat, list[ClientConnection]]:
         """Keep only these trails. Return the seat on which all of them have their position, with its connections."""
@@ -270,6 +297,14 @@ class GroupProgress:
                 self.committed = former
             for trail in self.trails:
                 trail.end_transaction(producer_id, is_committed=is_committed)
+
+    def continue_after_restore(
+        self, saved: GroupProgress | None, members: Container[str], running: Container[str]
+    ) -> None:
+        """Keep the positions, without what a restore undoes; see `Trail.continue_after_restore`."""
+        self.rewind = None if saved is None else saved.rewind
+        for trail in self.trails:
+            trail.continue_after_restore(None if saved is None else saved.possible_trails()[0], members, running)
 
 
 def _runs_at(trail: Trail, broker: int) -> bool:

@@ -59,6 +59,27 @@ class Tenure:
         if is_new and now_ms != self.advanced_ms:
             self.advanced_before_ms, self.advanced_ms = self.advanced_ms, now_ms
 
+    def on_join_accepted(self, rebalance_timeout_ms: float, *, is_static: bool) -> None:
+        """Note the settings in its JoinGroup or its first heartbeat."""
+        self.rebalance_timeout_ms, self.is_static = rebalance_timeout_ms, is_static
+
+    def on_departed(self, departure: Departure, now_ms: int) -> None:
+        """Note its end."""
+        self.departure, self.departed_ms = departure, now_ms
+
+    def on_left(self, reason: str, connection: _Connection) -> None:
+        """Note the request with which it has left its group."""
+        self.leave_reason, self.connection = reason, connection
+
+    def on_returned(self) -> None:
+        """Note that its consumer has joined again."""
+        self.has_returned = True
+
+    def note_held_records(self, *, has_left_on_time: bool) -> None:
+        """Note that it had held uncommitted records for its rebalance timeout when it departed."""
+        self.has_held_records = True
+        self.has_left_on_time |= has_left_on_time
+
     def has_exceeded_poll_interval(self, now_ms: int) -> bool:
         """Return True if it has given that reason, or has dropped out with old records and was not closed."""
         if self.departure == "left" and self.leave_reason:

@@ -14,7 +14,7 @@ from minikafka.broker.clients.connections import (
     Membership,
     put_newest,
 )
-from minikafka.broker.clients.departures import begin_tenure, classify_expiry, end_tenure
+from minikafka.broker.clients.departures import classify_expiry, end_tenure
 from minikafka.broker.clients.handovers import Committer, Departure, Rewind, Tenure
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT, Connection
@@ -118,10 +118,8 @@ class ClientHistory:
     def on_closed(self, socket: Connection, reason: str, *, with_broker: bool) -> None:
         """Note the end of a connection."""
         connection = self.connections[socket.record_id]
-        connection.socket = connection.waiting_fetch = None
-        connection.stale_responses.clear()
-        connection.closed_ms, connection.has_left = self._steady_ms(), reason in (CLOSED_BY_CLIENT, RESET_BY_CLIENT)
-        connection.has_lost_broker = with_broker and not connection.has_left
+        by_client = reason in (CLOSED_BY_CLIENT, RESET_BY_CLIENT)
+        connection.on_closed(self._steady_ms(), by_client=by_client, with_broker=with_broker)
         self.writes.on_connection_ended(connection.broker, connection.id)
         for consumer in (*connection.consumers.values(), *connection.owners.values()):
             if consumer.is_gone:
@@ -140,7 +138,7 @@ class ClientHistory:
         """Return the connection of a request; None for one from this process or from another broker."""
         connection = self.connections.get(record_id)
         if connection is not None and not connection.is_named:
-            connection.client_id, connection.is_named = client_id or "", True
+            connection.on_first_request(client_id)
         return connection
 
     def on_exchange(self, record_id: int, request: Any, entry: tuple[Any, ...] | None, header: RequestHeader) -> None:
@@ -157,13 +155,7 @@ class ClientHistory:
         key = header.api_key
         connection.last_exchanges[key] = entry
         if key == _PRODUCE:
-            connection.produce_count += 1
-            for topic in request.topics:
-                label = topic.name or topic.topic_id
-                if label is not connection.last_written:  # the hash of a topic id is slow
-                    connection.last_written = label
-                    if label not in connection.written_topics:
-                        put_newest(connection.written_topics, label, None)
+            connection.on_produce(request.topics)
         elif key == _METADATA and len(connection.described_topics) < NAMES_MAX:
             connection.described_topics.update({topic.name: None for topic in request.topics or () if topic.name})
 
@@ -176,7 +168,7 @@ class ClientHistory:
     def on_transaction_request(self, record_id: int, transactional_id: str, *, is_init: bool) -> None:
         """Note the transactional id that a connection uses."""
         if record_id in self.connections:
-            self.connections[record_id].transactional_id = transactional_id
+            self.connections[record_id].on_transaction_request(transactional_id)
         for watcher in tuple(self.watchers) if is_init else ():
             watcher.on_producer_init(record_id, transactional_id)
 
@@ -196,25 +188,22 @@ class ClientHistory:
         self._member_requests += 1
         member = self.members_of(name).get(member_id) or self._add_member(key, client_id or "", now_ms)
         self.ledger.group(name)
-        member.last_request, member.last_seen_ms, member.connection = self._member_requests, now_ms, record_id
+        member.on_request(self._member_requests, record_id, now_ms)
         if key not in (memberships := (connection or self._caller(client_id)).memberships):
             put_newest(memberships, key, Membership(), _CLIENTS_MAX)
         if connection is None:
             return
         consumer = member.consumer
         if consumer is None:
-            consumer = member.consumer = self._consumer(name, connection)
-            consumer.member_id, consumer.has_left_group = member_id, False
-            begin_tenure(consumer, now_ms)
-        elif consumer.connection is not connection and consumer.client_id == connection.client_id:
-            consumer.connection, connection.consumers[name] = connection, consumer
-        consumer.last_seen_ms = now_ms
+            member.on_connected(consumer := self._consumer(name, connection))
+            consumer.on_joined(member_id, now_ms)
+        consumer.on_request(connection, now_ms)
 
     def _add_member(self, key: MemberKey, client_id: str, now_ms: int) -> KnownMember:
         self.ledger.on_new_member(key[0])
         group, member = self.ledger.group(key[0]), KnownMember(client_id, self._member_requests)
         put_newest(group.members, key[1], member, CLIENTS_MAX)
-        group.changed_ms = now_ms
+        group.on_rebalance(now_ms)
         return member
 
     def _consumer(self, name: str, connection: ClientConnection) -> Consumer:
@@ -237,17 +226,15 @@ class ClientHistory:
         if member is None:
             return
         group = self.ledger.group(key[0])
-        member.topics = topics or member.topics  # a consumer may unsubscribe before it leaves
+        member.subscribe(topics)
         self.ledger.subscribe(group, topics)
         memberships = (self.connections.get(record_id) or self._caller(member.client_id)).memberships
-        memberships.setdefault(key, Membership()).was_accepted = True
+        memberships.setdefault(key, Membership()).on_accepted(is_join=is_join)
         if is_join:
-            group.changed_ms = member.last_seen_ms
-            memberships[key].leave_reason = None
+            group.on_rebalance(member.last_seen_ms)
             if member.consumer is not None:
-                member.consumer.has_left_group = False
-                tenure = begin_tenure(member.consumer, member.last_seen_ms)
-                tenure.rebalance_timeout_ms, tenure.is_static = rebalance_timeout_ms, is_static
+                tenure = member.consumer.on_joined(member.consumer.member_id, member.last_seen_ms)
+                tenure.on_join_accepted(rebalance_timeout_ms, is_static=is_static)
 
     def on_assigned(
         self, key: MemberKey, assignment: Iterable[tuple[str, Iterable[int]]], image: MetadataImage, *, is_new: bool
@@ -265,7 +252,7 @@ class ClientHistory:
         existing = [each for each in partitions if image.partition(each) is not None]
         self.ledger.claims.on_assigned(member.consumer, existing, now_ms)
         if is_new:
-            self.ledger.group(key[0]).changed_ms = now_ms
+            self.ledger.group(key[0]).on_rebalance(now_ms)
             self.ledger.begin_stints(
                 member.consumer, [(image.topics[each.topic].topic_id, each[1]) for each in existing], now_ms
             )
@@ -290,7 +277,7 @@ class ClientHistory:
         """Return the connection of a ShareFetch, which names its member."""
         connection, member = self.connection(record_id, client_id), self.members_of(key[0]).get(key[1])
         if connection is not None:
-            connection.is_share_consumer = True
+            connection.on_share_fetch()
             if member is not None and member.consumer is not None and not connection.is_proven:
                 self.ledger.ownership.prove(connection, member.consumer)
         return connection
@@ -301,17 +288,15 @@ class ClientHistory:
         member = self.members_of(key[0]).get(key[1])
         if membership is None and member and member.consumer and member.client_id == (client_id or ""):
             membership = member.consumer.connection.memberships.get(key)  # kafka-go leaves on a new connection
-        if membership is not None:
-            membership.leave_reason = reason
-            if member is not None and member.consumer is not None:
-                member.consumer.has_left_group = True
-                self.ledger.claims.withdraw(member.consumer)
-                if (tenure := self._end_tenure(key, "left")) is not None:
-                    membership.tenure, tenure.leave_reason, tenure.connection = (
-                        tenure,
-                        reason,
-                        member.consumer.connection,
-                    )
+        if membership is None:
+            return
+        tenure = None
+        if member is not None and member.consumer is not None:
+            member.consumer.on_left()
+            self.ledger.claims.withdraw(member.consumer)
+            if (tenure := self._end_tenure(key, "left")) is not None:
+                tenure.on_left(reason, member.consumer.connection)
+        membership.on_left(reason, tenure)
 
     def on_timed_out(self, key: MemberKey, reason: RebalanceReason) -> None:
         """Note that a coordinator removes a member."""
@@ -369,10 +354,10 @@ class ClientHistory:
             has_closed = not each.readers or (each.may_have_left and not each.is_connected)
             is_alike = not has_closed and not each.member_id and each.client_id == connection.client_id
             if has_lost_coordinator and is_alike and not each.is_gone:
-                each.connection, connection.consumers[group.name] = connection, each
+                each.on_request(connection, now_ms)
                 break
         consumer = self._consumer(group.name, connection)
-        consumer.last_seen_ms = now_ms
+        consumer.on_request(consumer.connection, now_ms)
         if consumer not in group.consumers:
             put_newest(group.consumers, consumer, None, _CLIENTS_MAX)
         return consumer
@@ -386,20 +371,15 @@ class ClientHistory:
         if group is None or value is None:
             return False
         progress = group.progress.get((value.topic_id, commit.partition))
-        if (
-            progress is None
-            or progress.steady is None
-            or connection is None
-            or progress.steady_connection is not connection
-        ):
+        if progress is None or connection is None:
             return False
-        if not (progress.committed or 0) <= value.offset <= progress.steady.end:
+        is_new = progress.committed != value.offset
+        if not progress.commit_if_steady(value.offset, connection):
             return False
         consumer = connection.consumers[commit.group_id]
         if consumer.tenure is not None:
-            consumer.tenure.on_commit(now_ms, is_new=progress.committed != value.offset)
-        progress.has_committed_end |= 0 < progress.steady.records_end <= value.offset
-        progress.committed = consumer.commits[progress.partition] = value.offset
+            consumer.tenure.on_commit(now_ms, is_new=is_new)
+        consumer.commits[progress.partition] = value.offset
         return True
 
     def on_commit(
@@ -423,7 +403,7 @@ class ClientHistory:
         )
         if connection is not None:
             user = self._offset_user(group, connection, now_ms)
-            user.first_commit_ms = now_ms if user.first_commit_ms is None else user.first_commit_ms
+            user.on_commit(now_ms)
             member = group.members.get(member_id)
             consumer = user if member is None or member.consumer is None else member.consumer
         is_members = bool(member_id) and (consumer is None or bool(consumer.member_id) or producer_id is None)
@@ -473,7 +453,7 @@ class ClientHistory:
             if name not in ledger.forgotten and (progress is None or progress.committed is None) and offset >= 0:
                 ledger.progress(ledger.group(name), topic.topic_id, partition, topic).begin_at(offset)
             elif progress is not None and offset < (progress.committed or 0) and not progress.before_transactions:
-                progress.rewind = Rewind("lost", offset, progress.committed or 0)
+                progress.on_commit_lost(offset)
 
     def on_offsets_deleted(self, name: str, topics: Collection[str]) -> None:
         """Note that the offsets of some topics were deleted."""

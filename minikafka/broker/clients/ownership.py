@@ -61,7 +61,7 @@ class Ownership:
         is_crowd = len(offered) > NAMESAKES_MAX
         for seat, claim in offered.items() if is_crowd else ():
             seat.remove(reading.connection)
-            claim.consumer.is_lost_in_crowd = True
+            claim.consumer.lose_in_crowd()
         self._tell_crowd(reading, namesakes)
         return [] if is_crowd else list(offered)
 
@@ -142,7 +142,7 @@ class Ownership:
         if (progress := self._progress_of(claim, reading)) is not None:
             progress.take(claim, seat, reading)
         if is_needed:  # the connection had begun with a partition that the member had lost
-            seat.is_optional = False
+            seat.require()
             self._solve([seat], [reading.connection])
 
     @staticmethod
@@ -164,7 +164,7 @@ class Ownership:
         connections = [each.connection for each in readings]
         own = (seat for each in connections for seat in each.seats if seat.consumer.group == consumer.group)
         seat = next(own, None) or Seat(consumer, connections[0].broker, now_ms)
-        seat.is_optional = False
+        seat.require()
         for connection in connections:
             if seat in connection.seats or not (connection.is_proven or seat.is_confirmed):
                 seat.add(connection, fits=True)
@@ -184,14 +184,15 @@ class Ownership:
         """Note that one of these candidates fills a seat."""
         if not connections or (seat.is_confirmed and len(connections) == len(seat.candidates)):
             return
-        seat.is_confirmed, seat.is_optional = True, False
+        seat.confirm()
         for connection in connections:
             seat.add(connection, fits=True)
         changed, former = [seat], list(seat.candidates)
         for connection in (each for each in former if each not in connections):
             seat.remove(connection)
         if len(connections) == 1:
-            connections[0].is_proven, changed = True, list(connections[0].seats)
+            connections[0].prove()
+            changed = list(connections[0].seats)
             for other in (each for each in changed if each is not seat):
                 other.remove(connections[0])
         self._solve(changed, former)

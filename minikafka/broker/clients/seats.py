@@ -63,10 +63,12 @@ def _match(seats: list[Seat], connections: list[ClientConnection]) -> None:
     plausible = {seat: [each for each in seat.candidates if is_plausible(seat, each)] for seat in seats}
     found = largest_matchings({seat: plausible[seat] for seat in needed})
     for seat in seats:
-        seat.occupants = {each: None for each in plausible[seat] if seat.is_optional or (seat, each) in found.pairs}
-        seat.may_be_vacant = not seat.is_confirmed and (seat.is_optional or seat in found.vacant)
+        seat.set_occupants(
+            (each for each in plausible[seat] if seat.is_optional or (seat, each) in found.pairs),
+            may_be_vacant=not seat.is_confirmed and (seat.is_optional or seat in found.vacant),
+        )
     for connection in connections:
-        connection.may_have_no_group = connection not in found.seated
+        connection.set_may_have_no_group(may_have_no_group=connection not in found.seated)
 
 
 def _count(seats: list[Seat], connections: list[ClientConnection]) -> None:
@@ -75,9 +77,9 @@ def _count(seats: list[Seat], connections: list[ClientConnection]) -> None:
         wanting = [each for each in seats if each.may_be_vacant and connection in each.candidates]
         wanting = [each for each in wanting if each.candidates[connection]] or wanting
         for seat in wanting:
-            seat.occupants[connection] = None
-            seat.may_be_vacant = seat.is_optional or len(seat.occupants) < len(wanting)
+            occupants = {**seat.occupants, connection: None}
+            seat.set_occupants(occupants, may_be_vacant=seat.is_optional or len(occupants) < len(wanting))
     for seat in (each for each in seats if each.is_confirmed):
-        seat.occupants, seat.may_be_vacant = dict.fromkeys(seat.candidates), False
+        seat.set_occupants(seat.candidates, may_be_vacant=False)
     for connection in (each for each in connections if each.is_proven):
-        connection.may_have_no_group = False
+        connection.set_may_have_no_group(may_have_no_group=False)

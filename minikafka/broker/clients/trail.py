@@ -4,12 +4,13 @@
 """
 
 from collections import deque
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
 from math import inf
 from typing import Literal
 
-from minikafka.broker.clients.claims import Claim
+from minikafka.broker.clients.claims import Claim, Question
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading, Seat
 from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
 from minikafka.broker.clients.jumps import Jump, JumpKind, Past, StartKind, explain_jumps
@@ -95,6 +96,10 @@ class Trail:
         """Return the occupants of a seat with which this trail is true."""
         return self.assumed.get(seat) or frozenset([None])
 
+    def absorb(self, twin: Trail, seats: Iterable[Seat]) -> None:
+        """Stand for another trail with the same content, too."""
+        self.assumed = {seat: self.choices(seat) | twin.choices(seat) for seat in seats}
+
     def content(self) -> object:
         """Return a value that is equal for trails which give the same answers."""
         deleted = {reason: sorted(records) for reason, records in self.deleted.items()}
@@ -173,8 +178,6 @@ class Trail:
         offset, question = move.offset, claim.question
         if question is not None and question.topic_id != reading.topic_id and self.claim is None:
             question = None  # it was answered long ago, for a topic that has been deleted
-        if question is not None and move.found_end_ms < question.answered_ms:
-            move = move._replace(found_end_ms=-1)
         is_same = self.has_position and (claim.consumer is self.consumer or reading in self.cursors)
         if question is None:
             # Without a membership, a consumer that reconnects to its coordinator looks like a new one.
@@ -183,16 +186,7 @@ class Trail:
             )
             self._note_jump("fetch", self.end if keeps_records else past.committed or 0, move, past)
         else:
-            is_reset = move.found_end_ms >= 0 or reading.run_origin == "earliest"
-            keeps_records = is_same and offset != question.offset and not is_reset and self.start <= offset
-            if question.offset is not None or keeps_records:
-                origin = self.end if question.offset is None else question.offset
-                has_dropped_records = origin > offset and move.was_refused and self.pending
-                self._note_jump("fetch", self.pending[0][0] if has_dropped_records else origin, move, past)
-            else:
-                self.note_start(move, past)
-            # A commit since the question shows that the consumer has gone on from there, with what it was sent.
-            keeps_records |= is_same and question.offset is not None and question.offset < (past.committed or 0)
+            keeps_records = self._follow_answer(question, reading, move, past, is_same_consumer=is_same)
         is_handed_over = not keeps_records or claim.consumer.tenure is not self.tenure
         if question is not None and question.offset in (None, offset) and is_handed_over:
             self._hand_over(claim.consumer.tenure, offset, past.rewind)
@@ -208,6 +202,25 @@ class Trail:
         self._go_to(reading, offset)
         if offset < reading.start:  # it was under way before it turned out to be the group's
             self.credit(reading)
+
+    def _follow_answer(
+        self, question: Question, reading: Reading, move: Move, past: Past, *, is_same_consumer: bool
+    ) -> bool:
+        """Record the jump of a consumer that has asked for its offset; return True if it keeps its pending records."""
+        offset = move.offset
+        if move.found_end_ms < question.answered_ms:
+            move = move._replace(found_end_ms=-1)
+        is_reset = move.found_end_ms >= 0 or reading.run_origin == "earliest"
+        keeps_records = is_same_consumer and offset != question.offset and not is_reset and self.start <= offset
+        if question.offset is not None or keeps_records:
+            origin = self.end if question.offset is None else question.offset
+            has_dropped_records = origin > offset and move.was_refused and self.pending
+            self._note_jump("fetch", self.pending[0][0] if has_dropped_records else origin, move, past)
+        else:
+            self.note_start(move, past)
+        # A commit since the question shows that the consumer has gone on from there, with what it was sent.
+        has_gone_on = question.offset is not None and question.offset < (past.committed or 0)
+        return keeps_records or (is_same_consumer and has_gone_on)
 
     def _hand_over(self, successor: Tenure | None, offset: Offset, rewind: Rewind | None) -> None:
         self.sought = range(0)
@@ -280,6 +293,14 @@ class Trail:
         self.sent |= sent
         return sent
 
+    def drop_pending(self) -> None:
+        """Drop the pending records, which no commit can confirm any more."""
+        self.pending = []
+
+    def begin_at(self, offset: Offset) -> None:
+        """Note that nothing is known below an offset."""
+        self.known_from = offset
+
     def drop_pending_from(self, offset: Offset) -> None:
         """Drop the records that a consumer has asked for again, and cannot get."""
         self.abandoned = tuple(RecordSet(self.pending).between(offset, inf)) or self.abandoned
@@ -348,6 +369,33 @@ class Trail:
         deleted_end = max((end for each in self.deleted.values() for _, end, _ in each), default=0)
         self._note_jump("reset", max(past.committed or 0, self.last_start_at_end, deleted_end), move, past)
         self.last_start_at_end, self.reset_ms = min(self.last_start_at_end, move.offset), now_ms
+
+    # --- snapshots ---
+
+    def resume_after_restore(self) -> None:
+        """Let a copy from a snapshot go on with those of its connections that are still open."""
+        self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
+        self.tenure = None  # the restore removes its member, which explains nothing
+        for reading in self.cursors:
+            self.credit(reading)
+            self.start = min(self.start, reading.end)
+
+    def continue_after_restore(self, saved: Trail | None, members: Container[str], running: Container[str]) -> None:
+        """Keep the position, without the deletions, handovers and members that a restore undoes.
+
+        Args:
+            members: the ids of the members that the history keeps.
+            running: the ids of the members that stay in the group.
+        """
+        self.deleted = {} if saved is None else dict(saved.deleted)
+        self.handovers = () if saved is None else saved.handovers
+        self.stints[:] = [each for each in self.stints if not each.tenure or each.tenure.member_id in members]
+        if self.tenure is not None and self.tenure.member_id not in running:
+            self.tenure = None
+
+    def undo_deletions(self, undone: Mapping[DeletionReason | None, RecordSet]) -> None:
+        """Forget that some records were deleted."""
+        self.deleted = {key: records - undone.get(key, RecordSet()) for key, records in self.deleted.items()}
 
     # --- deletions, and the limit on memory ---
 
