@@ -3,6 +3,8 @@
 from collections.abc import Mapping, Sequence
 
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection
+from minikafka.broker.clients.guard import guarded
+from minikafka.broker.clients.history import ClientHistory
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
 from minikafka.broker.fetch.fetch_sessions import TargetKey
@@ -25,7 +27,9 @@ _REFUSED_POSITION = (
 )
 
 
+@guarded
 def record_fetch(
+    clients: ClientHistory,
     request: FetchRequest,
     context: RequestContext,
     partitions: Mapping[TargetKey, object],
@@ -34,7 +38,7 @@ def record_fetch(
 ) -> ClientConnection | None:
     """Record which partitions a consumer reads and from which offsets, and return its connection."""
     replicas = context.broker.replicas
-    reader = replicas.clients.connection(context.connection_record_id, context.client_id)
+    reader = clients.connection(context.connection_record_id, context.client_id)
     if reader is None:
         return None
     if reader.stale_responses:
@@ -47,12 +51,12 @@ def record_fetch(
         reading = readings.get(key)
         is_new_run = reading is None or reading.end != target.fetch_offset
         if is_new_run and (replica := _readable_replica(replicas, target)) is not None:
-            replicas.clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
+            clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
     for each in () if idle is None else idle.entered:
         key, offset = (each.topic, each.request.index), each.request.fetch_offset
         reading = readings.get(key)
         if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
-            replicas.clients.fetches.on_fetch(reader, key, offset, each.partition)
+            clients.fetches.on_fetch(reader, key, offset, each.partition)
     return reader
 
 
@@ -81,7 +85,9 @@ def _readable_replica(replicas: ReplicaManager, target: FetchTarget) -> Partitio
     return replica if replica is not None and target.topic_id in (None, replica.topic_id) else None
 
 
+@guarded
 def record_delivery(
+    clients: ClientHistory,
     replicas: ReplicaManager,
     reader: ClientConnection | None,
     key: TargetKey,
@@ -139,11 +145,16 @@ def record_unless_replaced(
     """Record a delivery, unless a fault rule drops the response or puts an error in the place of these records."""
     assert context.is_replaced is not None
     if not context.is_replaced(target.topic, target.index):
-        record_delivery(context.broker.replicas, reader, key, target, batches)
+        record_delivery(context.broker.clients, context.broker.replicas, reader, key, target, batches)
 
 
+@guarded
 def record_refusals(
-    context: RequestContext, reader: ClientConnection, targets: Mapping[TargetKey, FetchTarget], response: FetchResponse
+    clients: ClientHistory,
+    context: RequestContext,
+    reader: ClientConnection,
+    targets: Mapping[TargetKey, FetchTarget],
+    response: FetchResponse,
 ) -> None:
     """Record the partitions in which a fetch proves no position."""
     image = context.broker.image
@@ -156,4 +167,4 @@ def record_refusals(
                     reader.fetch_times[key] = NO_POSITION
                 if name in image.topics and key in targets and partition.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
                     place = image.topics[name].topic_id, TopicPartition(name, partition.index)
-                    context.broker.clients.fetches.on_out_of_range(reader, *place, targets[key].fetch_offset)
+                    clients.fetches.on_out_of_range(reader, *place, targets[key].fetch_offset)

@@ -119,7 +119,9 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
     if request.replica_id >= 0:
         _record_follower_progress(request, context, targets, session)
     elif context.connection_record_id:
-        reader = record_fetch(request, context, requested if session is None else session.targets, targets, idle)
+        reader = record_fetch(
+            broker.clients, request, context, requested if session is None else session.targets, targets, idle
+        )
     operation = FetchOperation(
         request,
         targets,
@@ -128,7 +130,7 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
         max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
         full=full,
         on_refusal=partial(_on_refusal, context, reader, targets),
-        on_delivery=partial(record_delivery, broker.replicas, reader)
+        on_delivery=partial(record_delivery, broker.clients, broker.replicas, reader)
         if context.is_replaced is None
         else partial(record_unless_replaced, context, reader),
         idle=idle,
@@ -142,7 +144,7 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
     else:
         _wait_for_records(operation, request, context, targets, session, idle)
         if reader is not None:
-            reader.on_fetch_waits(operation.answer)
+            broker.clients.on_fetch_waits(reader, operation.answer)
         return operation.answer
     return operation.answer.result()
 
@@ -326,7 +328,7 @@ def _on_refusal(
 ) -> None:
     _add_leader_hints(context, response)
     if reader is not None:
-        record_refusals(context, reader, targets, response)
+        record_refusals(context.broker.clients, context, reader, targets, response)
 
 
 def _add_leader_hints(context: RequestContext, response: FetchResponse) -> None:

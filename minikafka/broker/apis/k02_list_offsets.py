@@ -31,7 +31,7 @@ Not done
 """
 
 from minikafka.broker.apis.registry import api_handler
-from minikafka.broker.clients.connections import LogEdge, Lookup
+from minikafka.broker.clients.connections import LogEdge
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
 from minikafka.broker.partition import Partition
@@ -157,10 +157,7 @@ def _look_up_offset(
 
 def _record_lookup(context: RequestContext, partition: Partition, edge: LogEdge, offset: Offset) -> None:
     if context.connection_record_id:
-        clients = context.broker.clients
-        if (connection := clients.connection(context.connection_record_id, context.client_id)) is not None:
-            lookup = Lookup(offset, context.broker.clock.unadvanced_monotonic_ms())
-            clients.fetches.on_lookup(connection, partition, edge, lookup)
+        context.broker.clients.on_lookup(context.connection_record_id, context.client_id, partition, edge, offset)
 
 
 def _find_replica(

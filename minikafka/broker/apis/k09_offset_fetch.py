@@ -111,11 +111,9 @@ async def _fetch_group_offsets(
         context.require_permission(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.runner_for(group_id)
         if connection is not None and topics is not None:
-            if member[0] and member[0] in broker.clients.members_of(group_id):
-                broker.clients.on_member(context.connection_record_id, context.client_id, (group_id, member[0]))
-            await wait_for_namesakes(
-                context, connection, group_id, _partitions_in(topics, context), coordinator.coordinator
-            )
+            key = group_id, member[0] or ""
+            if claims := broker.clients.on_asking(connection, key, _partitions_in(topics, context)):
+                await wait_for_namesakes(context, claims, coordinator.coordinator)
             coordinator = context.broker.groups.runner_for(group_id)  # it may have moved meanwhile
         if require_stable:
             offsets = await wait_for(coordinator.read_after_pending_writes(read_offsets))

@@ -162,13 +162,11 @@ async def _fetch(request: ShareFetchRequest, context: RequestContext, session: S
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)
         if reader is not None:
-            reader.on_fetch_waits(fetch.answer)
+            broker.clients.on_fetch_waits(reader, fetch.answer)
     fetched = await wait_for(fetch.answer)
     if reader is not None:  # by now the partitions have their start offsets
-        now_ms = broker.clock.unadvanced_monotonic_ms()
-        reader.on_fetch(session.partition_keys, now_ms)
-        for result in fetched:
-            reader.on_delivery((result.target.topic_id, result.target.index), result.batches, now_ms)
+        sent = {(result.target.topic_id, result.target.index): result.batches for result in fetched}
+        broker.clients.on_shares_sent(reader, session.partition_keys, sent)
     return [*fetched, *unknown]
 
 

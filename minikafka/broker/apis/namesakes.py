@@ -4,60 +4,44 @@ A Fetch names no group. If only one such member has got its offsets, the next co
 This is the only place where a broker reads the history of clients back.
 """
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 from minikafka.broker.clients.claim_table import HOLD_MS
-from minikafka.broker.clients.connections import ClientConnection, Consumer, MemberKey
+from minikafka.broker.clients.claims import Claim
+from minikafka.broker.clients.connections import Consumer, MemberKey
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
-from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 
 
 # DIVERGENCE(namesakes-start-in-turn): Kafka responds at once, although it may be as late as this.
-async def wait_for_namesakes(
-    context: RequestContext,
-    connection: ClientConnection,
-    group_id: str,
-    partitions: Iterable[TopicPartition],
-    coordinator: GroupCoordinator,
-) -> None:
+async def wait_for_namesakes(context: RequestContext, claims: Sequence[Claim], coordinator: GroupCoordinator) -> None:
     """Wait while a member of another group with this client id is about to fetch one of the same partitions."""
     broker = context.broker
-    table, clock = broker.clients.ledger.claims, broker.clock
-    claims = table.claims_about_to_start(group_id, connection, partitions) if broker.clients.staggers_starts else []
+    clients, clock = broker.clients, broker.clock
     leaders = {each.partition: state.leader for each in claims if (state := broker.image.partition(each.partition))}
-    if not leaders:
-        return
-    consumer = claims[0].consumer
 
-    def pause_ms() -> int:
-        now_ms = clock.unadvanced_monotonic_ms()
-        return table.namesake_starts_until_ms(consumer, leaders, now_ms) - now_ms
+    def hold_ms() -> int:
+        return clients.hold_for_namesake(claims, leaders) or 0
 
-    if pause_ms() <= 0:
+    if not hold_ms():
         return
-    deadline_ms = clock.monotonic_ms() + _longest_hold_ms(consumer, coordinator, clock.monotonic_ms())
-    for claim in claims:
-        claim.set_held(is_held=True)
+    deadline_ms = clock.monotonic_ms() + _longest_hold_ms(claims[0].consumer, coordinator, clock.monotonic_ms())
+    clients.set_held(claims, is_held=True)
     try:
         # Several may wake at once, and the first of them then holds the others.
-        while (left_ms := min(pause_ms(), deadline_ms - clock.monotonic_ms())) > 0:
+        while (left_ms := min(hold_ms(), deadline_ms - clock.monotonic_ms())) > 0:
             until_ms = clock.monotonic_ms() + left_ms
-            await wait_for(broker.purgatory.wait_until(lambda: pause_ms() <= 0, [table.changed], until_ms))
+            await wait_for(
+                broker.purgatory.wait_until(lambda: not hold_ms(), [clients.ledger.claims.changed], until_ms)
+            )
     finally:
-        for claim in claims:
-            claim.set_held(is_held=False)
+        clients.set_held(claims, is_held=False)
 
 
 def expected_hold_ms(context: RequestContext, key: MemberKey, coordinator: GroupCoordinator) -> int:
     """Return how long the next OffsetFetch of a member of the consumer protocol may have to wait."""
-    clients = context.broker.clients
-    member = clients.members_of(key[0]).get(key[1])
-    consumer = None if member is None else member.consumer
-    if consumer is None or not clients.staggers_starts:
-        return 0
-    if not clients.ledger.claims.may_have_to_wait(consumer, context.broker.clock.unadvanced_monotonic_ms()):
+    if not context.broker.clients.may_be_held(key):
         return 0
     return min(HOLD_MS, coordinator.table.timeouts_of(key[0]).session_timeout_ms // 2)
 

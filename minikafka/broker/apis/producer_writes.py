@@ -66,8 +66,8 @@ def note_refusal(topic: str | None, data: ProducePartition, code: ErrorCode, con
         sent_ms = (context.sent_ms or context.received_ms) - context.broker.clock.advanced_by_ms
         with suppress(KafkaError):
             batch = parse_single_batch(data.records, context.api_version)
-            refusals = context.broker.clients.writes.watch_refusals()
-            refusals.on_refused(TopicPartition(topic, data.index), batch, code, context.client_id, connection, sent_ms)
+            writes = context.broker.clients.writes
+            writes.on_refused(TopicPartition(topic, data.index), batch, code, context.client_id, connection, sent_ms)
 
 
 def note_faulty_produce(

@@ -3,7 +3,7 @@
 The claims of a consumer are removed when it disconnects, so a finished group costs later consumers nothing.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from minikafka.broker.clients.claims import Claim, Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Reading
@@ -12,6 +12,8 @@ from minikafka.core.base.ids import TopicPartition
 
 HOLD_MS = 2_000
 """A consumer begins to fetch within this time after it has got its offset, unless it is paused or very slow."""
+_SILENCE_MS = 500
+"""A consumer that has sent no request for this long after a response is taken for paused, and holds up no namesake."""
 
 
 class ClaimTable:
@@ -148,8 +150,14 @@ class ClaimTable:
             if (each.question is None or each.is_kept) and not each.takers and self._may_ask_for(each, connection)
         ]
 
-    def namesake_starts_until_ms(self, consumer: Consumer, leaders: Mapping[TopicPartition, int], now_ms: int) -> int:
-        """Return until when a member of another group with this client id is expected to connect; 0 if none is."""
+    def namesake_starts_until_ms(
+        self, consumer: Consumer, leaders: Mapping[TopicPartition, int], now_ms: int, busy_ms: Callable[[], int]
+    ) -> int:
+        """Return until when a member of another group with this client id is expected to connect; 0 if none is.
+
+        Args:
+            busy_ms: returns when a client with this id has last prepared a first fetch.
+        """
         for claim in reversed(self._recent_starts(now_ms)):
             if (
                 claim.partition in leaders
@@ -160,7 +168,8 @@ class ClaimTable:
                 and not claim.is_served()
                 and not claim.has_connection_to(leaders[claim.partition])
             ):
-                return claim.at_ms + HOLD_MS
+                since_ms = claim.at_ms if now_ms < claim.at_ms + _SILENCE_MS else busy_ms()
+                return min(claim.at_ms + HOLD_MS, since_ms + _SILENCE_MS)
         return 0
 
     def may_have_to_wait(self, consumer: Consumer, now_ms: int) -> bool:

@@ -583,8 +583,10 @@ class ClientConnection(Struct, eq=False):
     def forget_activity(self) -> None:
         """Forget what reports show, because a restore has undone it."""
         self.produce_count, self.last_written = 0, None
-        for table in (self.last_exchanges, self.written_topics, self.described_topics, self.refused_offsets):
+        for table in (self.last_exchanges, self.written_topics, self.described_topics):
             table.clear()
+        # The client has yet to react to the others.
+        self.refused_offsets = {key: offset for key, offset in self.refused_offsets.items() if key in self.out_of_range}
         self.memberships = {key: each for key, each in self.memberships.items() if each.leave_reason is None}
         for consumer in self.consumers.values():
             consumer.commits.clear()

@@ -138,7 +138,10 @@ class FetchFollower:
         reading = connection.partitions.get(partition)
         if reading is not None and (reading.topic_id, reading.end) == (replica.topic_id, lookup.offset):
             self._take_over_refusal(connection, replica, lookup.offset)
-            if partition in connection.out_of_range and connection.refused_offsets[partition] == reading.move.offset:
+            if (
+                partition in connection.out_of_range
+                and connection.refused_offsets.get(partition) == reading.move.offset
+            ):
                 # Another broker has refused the offset at which this run began, so the client drops its records.
                 self._drop_pending(reading, reading.move.offset)
                 self.on_fetch(connection, reading.key, lookup.offset, replica)

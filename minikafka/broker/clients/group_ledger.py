@@ -5,7 +5,7 @@ A group that is dropped to make room stays in `forgotten` for as long as its coo
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol
 
@@ -20,6 +20,7 @@ from minikafka.broker.clients.connections import (
 )
 from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.guard import Guard, guarded
 from minikafka.broker.clients.jumps import StartKind
 from minikafka.broker.clients.ownership import Ownership
 from minikafka.broker.clients.record_sets import Piece, RecordSet, offsets_in_log, readable_records
@@ -81,7 +82,9 @@ class GroupLedger:
         forgotten: the groups whose history is incomplete.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, guard: Guard, steady_ms: Callable[[], int]) -> None:
+        self.guard = guard
+        self._steady_ms = steady_ms
         self.claims = ClaimTable()
         self.ownership = Ownership(self.claims, self._progress_of)
         self.groups: dict[str, GroupHistory] = {}
@@ -134,6 +137,7 @@ class GroupLedger:
         group.on_change()
         return self.progress(group, reading.topic_id, reading.partition)
 
+    @guarded
     def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
         """Keep the offsets of the unconsumed records below `end`, which a leader is about to delete."""
         log, partition = replica.log, replica.topic_partition
@@ -154,6 +158,7 @@ class GroupLedger:
                     skipped_until = trail.skipped_until(progress.last_resume_offset, log.log_start_offset)
                     trail.on_deleted(records, reason, progress.committed or 0, skipped_until)
 
+    @guarded
     def on_topic_deleted(self, replica: Replica) -> None:
         """Forget a partition, except for the positions that consumers may carry into a new topic of this name."""
         topic, index = partition = replica.topic_partition
@@ -200,6 +205,7 @@ class GroupLedger:
             own[progress] = None
             put_newest(self._transactions, producer_id, own, TRANSACTIONS_MAX)
 
+    @guarded
     def on_transaction_ended(self, producer_id: ProducerId, *, is_committed: bool) -> None:
         """Take back the commits of an aborted transaction."""
         for progress in self._transactions.pop(producer_id, ()):
@@ -207,12 +213,14 @@ class GroupLedger:
                 self.groups[progress.group].on_change()
             progress.end_transaction(producer_id, is_committed=is_committed)
 
+    @guarded
     def on_group_removed(self, name: str) -> None:
         """Note that a coordinator no longer has a group. The history stays, to explain an expired offset."""
         self.forgotten.pop(name, None)
         if name in self.groups:
             self.groups[name].set_removed(is_removed=True)
 
+    @guarded
     def delete_group(self, name: str) -> None:
         """Forget a group, so that a later one of this name begins afresh."""
         self._left_open.pop(name, None)

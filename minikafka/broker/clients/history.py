@@ -1,8 +1,8 @@
 """`ClientHistory`: receives each fact about a client once, from any broker of a cluster. Times are steady."""
 
 from collections import deque
-from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
-from functools import cached_property
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property, partial
 from math import inf
 from typing import Any
 
@@ -10,25 +10,31 @@ from minikafka.broker.clients.connections import (
     NAMES_MAX,
     ClientConnection,
     Consumer,
+    FetchKey,
+    LogEdge,
+    Lookup,
     MemberKey,
     Membership,
     put_newest,
 )
 from minikafka.broker.clients.departures import classify_expiry, end_tenure
+from minikafka.broker.clients.guard import Guard, guarded
 from minikafka.broker.clients.handovers import Committer, Departure, Rewind, Tenure
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT, Connection
 from minikafka.broker.net.connection_log import CLOSED_MAX, ConnectionLog
+from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.event_reasons import RebalanceReason
 from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
+from minikafka.core.records.batch import Batch
 from minikafka.core.wire.versions import ApiKey
-lazy from minikafka.broker.clients.claims import Question
+lazy from minikafka.broker.clients.claims import Claim, Question
 lazy from minikafka.broker.clients.commit_follower import Commit, CommitFollower
 lazy from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
 lazy from minikafka.broker.clients.fetch_follower import FetchFollower
 lazy from minikafka.broker.clients.group_history import CLIENTS_MAX, GroupHistory, KnownMember
-lazy from minikafka.broker.clients.group_ledger import GroupLedger, SavedGroups, merge_groups
+lazy from minikafka.broker.clients.group_ledger import GroupLedger, Replica, SavedGroups, merge_groups
 lazy from minikafka.broker.clients.seats import drop_unlikely_seats
 lazy from minikafka.broker.ledgers import Restoration
 lazy from minikafka.core.groups.records.group_records import OffsetCommitted
@@ -38,6 +44,17 @@ lazy from minikafka.core.wire.codec import RequestHeader
 _CLIENTS_MAX = 1_000
 _PRODUCE, _METADATA = ApiKey.PRODUCE, ApiKey.METADATA
 """Each request is compared with them, and the lookup in an enum is slow."""
+_PREPARATIONS = frozenset(
+    (
+        ApiKey.API_VERSIONS,
+        ApiKey.SASL_HANDSHAKE,
+        ApiKey.SASL_AUTHENTICATE,
+        _METADATA,
+        ApiKey.LIST_OFFSETS,
+        ApiKey.OFFSET_FOR_LEADER_EPOCH,
+    )
+)
+"""The requests that a consumer may send between its OffsetFetch and its first Fetch."""
 
 
 class ClientHistory:
@@ -51,6 +68,7 @@ class ClientHistory:
         connections: what the same connections have done, by their ids.
         in_process: what the calls from within this process have done, by client id.
         writes: the latest writes, which are a ledger of their own.
+        guard: holds the first error while the history took a fact in.
         watchers: one for each service of the cluster. Other threads change the list, so iterate over a copy.
         staggers_starts: False if no OffsetFetch may wait for a namesake.
         restored_ms: the time of the last restore.
@@ -65,7 +83,8 @@ class ClientHistory:
         self.log = ConnectionLog(wall_ms, self)
         self.connections: dict[int, ClientConnection] = {}
         self.in_process: dict[str, ClientConnection] = {}
-        self.writes = WriteLedger(steady_ms, self._can_respond)
+        self.guard = Guard()
+        self.writes = WriteLedger(steady_ms, self._can_respond, self.guard)
         self.watchers: list[CoordinatorWatcher] = []
         self.staggers_starts = True
         self.restored_ms = -1
@@ -73,11 +92,12 @@ class ClientHistory:
         self._log_end = log_end
         self._closed: deque[ClientConnection] = deque()
         self._member_requests = 0
+        self._prepared_ms: dict[str, int] = {}
 
     @cached_property
     def ledger(self) -> GroupLedger:
         """What the groups have done."""
-        return GroupLedger()
+        return GroupLedger(self.guard, self._steady_ms)
 
     @cached_property
     def fetches(self) -> FetchFollower:
@@ -110,11 +130,13 @@ class ClientHistory:
 
     # --- connections ---
 
+    @guarded
     def on_opened(self, broker: int, socket: Connection) -> None:
         """Add a connection that a broker has accepted."""
         self.connections[socket.record_id] = ClientConnection(socket.record_id, broker, socket, self._steady_ms())
         socket.on_delivered = self.writes.on_answered
 
+    @guarded
     def on_closed(self, socket: Connection, reason: str, *, with_broker: bool) -> None:
         """Note the end of a connection."""
         connection = self.connections[socket.record_id]
@@ -134,6 +156,7 @@ class ClientHistory:
         if connection.seats:
             drop_unlikely_seats(connection)  # they would keep a chain of finished consumers in memory
 
+    @guarded
     def connection(self, record_id: int, client_id: str | None) -> ClientConnection | None:
         """Return the connection of a request; None for one from this process or from another broker."""
         connection = self.connections.get(record_id)
@@ -141,6 +164,7 @@ class ClientHistory:
             connection.on_first_request(client_id)
         return connection
 
+    @guarded
     def on_exchange(self, record_id: int, request: Any, entry: tuple[Any, ...] | None, header: RequestHeader) -> None:
         """Note a request that has got its response, or a Produce that has ended its connection.
 
@@ -150,9 +174,13 @@ class ClientHistory:
         connection = self.connections.get(record_id)
         if connection is None or not connection.is_named:
             connection = self.connection(record_id, header.client_id) if record_id else self._caller(header.client_id)
-        if connection is None or entry is None:  # `check` keeps no requests
+        if connection is None:
             return
         key = header.api_key
+        if key in _PREPARATIONS and record_id:
+            put_newest(self._prepared_ms, connection.client_id, self._steady_ms(), _CLIENTS_MAX)
+        if entry is None:  # `check` keeps no requests
+            return
         connection.last_exchanges[key] = entry
         if key == _PRODUCE:
             connection.on_produce(request.topics)
@@ -165,6 +193,7 @@ class ClientHistory:
             put_newest(self.in_process, name, ClientConnection(0, 0, None, 0, name), _CLIENTS_MAX)
         return self.in_process[name]
 
+    @guarded
     def on_transaction_request(self, record_id: int, transactional_id: str, *, is_init: bool) -> None:
         """Note the transactional id that a connection uses."""
         if record_id in self.connections:
@@ -174,6 +203,7 @@ class ClientHistory:
 
     # --- members ---
 
+    @guarded
     def on_member(self, record_id: int, client_id: str | None, key: MemberKey) -> None:
         """Note a request of a member, whose id is empty in its first join."""
         name, member_id = key
@@ -211,6 +241,7 @@ class ClientHistory:
             put_newest(connection.consumers, name, Consumer(name, connection, self._steady_ms()), _CLIENTS_MAX)
         return connection.consumers[name]
 
+    @guarded
     def on_accepted(
         self,
         record_id: int,
@@ -236,6 +267,7 @@ class ClientHistory:
                 tenure = member.consumer.on_joined(member.consumer.member_id, member.last_seen_ms)
                 tenure.on_join_accepted(rebalance_timeout_ms, is_static=is_static)
 
+    @guarded
     def on_assigned(
         self, key: MemberKey, assignment: Iterable[tuple[str, Iterable[int]]], image: MetadataImage, *, is_new: bool
     ) -> None:
@@ -263,6 +295,7 @@ class ClientHistory:
                 self.ledger.claims.add(asked)  # it was disconnected between its OffsetFetch and its first Fetch
             self._commits.on_returned(member.consumer, partition, image.topics[partition.topic], now_ms)
 
+    @guarded
     def lacks_assignment(self, key: MemberKey) -> bool:
         """Return True if a member has got its partitions before the cluster's start, or before it disconnected."""
         member = self.members_of(key[0]).get(key[1])
@@ -273,6 +306,7 @@ class ClientHistory:
             and not member.consumer.is_assigned
         )
 
+    @guarded
     def on_share_fetch(self, record_id: int, client_id: str | None, key: MemberKey) -> ClientConnection | None:
         """Return the connection of a ShareFetch, which names its member."""
         connection, member = self.connection(record_id, client_id), self.members_of(key[0]).get(key[1])
@@ -282,6 +316,7 @@ class ClientHistory:
                 self.ledger.ownership.prove(connection, member.consumer)
         return connection
 
+    @guarded
     def on_left(self, record_id: int, client_id: str | None, key: MemberKey, reason: str) -> None:
         """Note that a member has left its group, or that an administrator has removed it."""
         membership = (self.connections.get(record_id) or self._caller(client_id)).memberships.get(key)
@@ -298,6 +333,7 @@ class ClientHistory:
                 tenure.on_left(reason, member.consumer.connection)
         membership.on_left(reason, tenure)
 
+    @guarded
     def on_timed_out(self, key: MemberKey, reason: RebalanceReason) -> None:
         """Note that a coordinator removes a member."""
         member = self.members_of(key[0]).get(key[1])
@@ -313,8 +349,72 @@ class ClientHistory:
         end_tenure(tenure, departure, self.ledger.group(key[0]), self.writes, self._steady_ms())
         return tenure
 
+    # --- fetches ---
+
+    @guarded
+    def on_lookup(self, record_id: int, client_id: str | None, replica: Replica, edge: LogEdge, offset: Offset) -> None:
+        """Note that ListOffsets has returned the start or the end of a log."""
+        if (connection := self.connection(record_id, client_id)) is not None:
+            self.fetches.on_lookup(connection, replica, edge, Lookup(offset, self._steady_ms()))
+
+    @guarded
+    def on_fetch_waits(self, connection: ClientConnection, response: Deferred[Any]) -> None:
+        """Note that a Fetch or a ShareFetch has no response yet."""
+        connection.on_fetch_waits(response)
+
+    @guarded
+    def on_shares_sent(
+        self, connection: ClientConnection, partitions: Mapping[Any, object], sent: Mapping[FetchKey, Sequence[Batch]]
+    ) -> None:
+        """Note the partitions of a ShareFetch, and the batches in its response."""
+        now_ms = self._steady_ms()
+        connection.on_fetch(partitions, now_ms)
+        for key, batches in sent.items():
+            connection.on_delivery(key, batches, now_ms)
+
     # --- offsets ---
 
+    @guarded
+    def on_asking(
+        self, connection: ClientConnection, key: MemberKey, partitions: Iterable[TopicPartition]
+    ) -> list[Claim]:
+        """Note that an OffsetFetch has arrived, and return its claims if it may have to wait for a namesake."""
+        if key[1] in self.members_of(key[0]):
+            self.on_member(connection.id, connection.client_id, key)
+        claims = self.ledger.claims.claims_about_to_start(key[0], connection, partitions)
+        return claims if self.staggers_starts else []
+
+    @guarded
+    def hold_for_namesake(self, claims: Sequence[Claim], leaders: Mapping[TopicPartition, int]) -> int:
+        """Return for how many milliseconds the OffsetFetch of some claims still has to wait."""
+        consumer, now_ms = claims[0].consumer, self._steady_ms()
+        busy_ms = partial(self._last_preparation_ms, consumer.client_id, now_ms)
+        return max(0, self.ledger.claims.namesake_starts_until_ms(consumer, leaders, now_ms, busy_ms) - now_ms)
+
+    @guarded
+    def set_held(self, claims: Iterable[Claim], *, is_held: bool) -> None:
+        """Note whether the OffsetFetch of some claims is waiting for a namesake."""
+        for claim in claims:
+            claim.set_held(is_held=is_held)
+
+    @guarded
+    def may_be_held(self, key: MemberKey) -> bool:
+        """Return True if the next OffsetFetch of a member may have to wait for a namesake."""
+        member = self.members_of(key[0]).get(key[1])
+        if member is None or member.consumer is None or not self.staggers_starts:
+            return False
+        return self.ledger.claims.may_have_to_wait(member.consumer, self._steady_ms())
+
+    def _last_preparation_ms(self, client_id: str, now_ms: int) -> int:
+        """Return when a client with this id last got a response that precedes a first fetch; now if it awaits one."""
+        is_waiting = any(
+            each.socket.awaited_api_key in (*_PREPARATIONS, ApiKey.FETCH)
+            for each in self.open_connections()
+            if each.socket is not None and each.client_id == client_id and not each.fetch_times
+        )
+        return now_ms if is_waiting else self._prepared_ms.get(client_id, 0)
+
+    @guarded
     def on_asked(
         self,
         connection: ClientConnection,
@@ -362,6 +462,7 @@ class ClientHistory:
             put_newest(group.consumers, consumer, None, _CLIENTS_MAX)
         return consumer
 
+    @guarded
     def is_steady_commit(self, connection: ClientConnection | None, commit: OffsetCommitted, now_ms: int) -> bool:
         """Store a commit that only follows the run that the last one did; return False for any other.
 
@@ -382,6 +483,7 @@ class ClientHistory:
         consumer.commits[progress.partition] = value.offset
         return True
 
+    @guarded
     def on_commit(
         self,
         connection: ClientConnection | None,
@@ -412,12 +514,14 @@ class ClientHistory:
         if connection is not None and producer_id is None:
             put_newest(user.commits, partition, offset)
 
+    @guarded
     def on_commit_without_topic(self, record_id: int, name: str, partition: TopicPartition, offset: Offset) -> None:
         """Note a commit that is refused because its partition does not exist. A client may repeat it later."""
         connection = self.connections.get(record_id)
         if connection is not None and name in connection.consumers:
             put_newest(connection.consumers[name].refused_commits, partition, offset)
 
+    @guarded
     def on_lower_commit(self, record: OffsetCommitted, previous: Offset, *, is_groups: bool) -> CommitWentBack | None:
         """Note that the last commit in a partition has lowered the offset, and return its event if it has one.
 
@@ -443,6 +547,7 @@ class ClientHistory:
             member_id=committer.member_id or None,
         )
 
+    @guarded
     def on_loaded(self, offsets: Iterable[tuple[str, TopicPartition, Offset]], image: MetadataImage) -> None:
         """Begin at the offsets that a coordinator has loaded, for the groups that have committed before the start."""
         ledger = self.ledger
@@ -455,6 +560,7 @@ class ClientHistory:
             elif progress is not None and offset < (progress.committed or 0) and not progress.before_transactions:
                 progress.on_commit_lost(offset)
 
+    @guarded
     def on_offsets_deleted(self, name: str, topics: Collection[str]) -> None:
         """Note that the offsets of some topics were deleted."""
         if name in self.ledger.groups:

@@ -9,7 +9,9 @@ from collections import deque
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Literal, NamedTuple
 
+from minikafka.broker.clients.guard import Guard, guarded
 from minikafka.broker.clients.write import Write
+from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.records.batch import Batch
 lazy from minikafka.broker.clients.refusals import Overtaking, Refusals
@@ -48,10 +50,11 @@ class WriteLedger:
         overtakings: the latest refused batches that later ones have overtaken.
     """
 
-    def __init__(self, steady_ms: Callable[[], int], can_respond: Callable[[int], bool]) -> None:
+    def __init__(self, steady_ms: Callable[[], int], can_respond: Callable[[int], bool], guard: Guard) -> None:
         self.latest: deque[Write] = deque(maxlen=WRITES_MAX)
         self.troubled: deque[Write] = deque(maxlen=TROUBLED_MAX)
         self.overtakings: deque[Overtaking] = deque(maxlen=OVERTAKINGS_MAX)
+        self.guard = guard
         self._steady_ms = steady_ms
         self._can_respond = can_respond
         self._waiting: dict[Write, Batch] = {}
@@ -86,6 +89,7 @@ class WriteLedger:
 
     # --- requests ---
 
+    @guarded
     def on_appended(self, write: Write, batch: Batch, log: PartitionLog, *, is_retry: bool) -> Sequence[BatchOvertaken]:
         """Note a batch that a leader has accepted, and return the events of the refused ones that it overtakes."""
         self.latest.append(write)
@@ -109,17 +113,31 @@ class WriteLedger:
         """True if `on_appended` needs each batch, because one has failed."""
         return self._refusals is not None
 
-    def watch_refusals(self) -> Refusals:
-        """Return the part that gets the refused batches."""
+    @guarded
+    def on_refused(
+        self,
+        partition: TopicPartition,
+        batch: Batch,
+        code: ErrorCode,
+        client_id: str | None,
+        connection: int,
+        sent_ms: int,
+    ) -> None:
+        """Note a batch that was not appended, and that its producer may send again."""
+        self._watch_refusals().on_refused(partition, batch, code, client_id, connection, sent_ms)
+
+    def _watch_refusals(self) -> Refusals:
         if self._refusals is None:
             self._refusals = Refusals()
         return self._refusals
 
+    @guarded
     def on_paused(self, broker: int) -> None:
         """Note the start of a pause."""
         self._paused_ms[broker] = self._steady_ms()
         self._resumed_ms.pop(broker, None)
 
+    @guarded
     def on_resumed(self, broker: int) -> None:
         """Note the end of a pause, after which a broker reads the requests that have waited."""
         self._resumed_ms[broker] = self._steady_ms()
@@ -134,6 +152,7 @@ class WriteLedger:
 
     # --- responses ---
 
+    @guarded
     def on_answered(self, writes: Iterable[Write]) -> None:
         """Note that the responses to some writes of one connection have reached its client together."""
         now_ms, waiting = self._steady_ms(), self._waiting
@@ -150,6 +169,7 @@ class WriteLedger:
                 if batch is not None:
                     self._add_troubled(write, batch)
 
+    @guarded
     def on_connection_ended(self, broker: int, connection: int | None = None) -> None:
         """Note that the waiting writes of a connection, or else of a whole broker, get no response."""
         ended = [each for each in self._waiting if each.broker == broker and connection in (None, each.connection)]
@@ -159,7 +179,7 @@ class WriteLedger:
     def _add_troubled(self, write: Write, batch: Batch) -> None:
         self.troubled.append(write)
         if write.connection and (write.error_code or write.answered_ms is None):
-            self.watch_refusals().on_unacknowledged(write, batch)
+            self._watch_refusals().on_unacknowledged(write, batch)
 
     # --- snapshots ---
 

@@ -10,6 +10,7 @@ from minikafka.broker.clients.commit_follower import Commit, CommitFollower
 from minikafka.broker.clients.connections import ClientConnection, Consumer
 from minikafka.broker.clients.fetch_follower import FetchFollower
 from minikafka.broker.clients.group_ledger import GroupLedger
+from minikafka.broker.clients.guard import Guard
 from minikafka.core.base.ids import TopicPartition
 
 ORDERS, TOPIC_ID = TopicPartition("orders", 0), UUID(int=7)
@@ -20,7 +21,7 @@ REPLICA = SimpleNamespace(topic_id=TOPIC_ID, topic_partition=ORDERS, log=LOG)
 
 def read(offsets, *, commits):
     """Fetch 100 records at each offset, and return the group's trail and the size of the ledger after each 500."""
-    ledger, sizes, socket = GroupLedger(), [], SimpleNamespace(client_has_left=False)
+    ledger, sizes, socket = GroupLedger(Guard(), int), [], SimpleNamespace(client_has_left=False)
     coordinator, reader = (ClientConnection(number, 1, socket, 0, "billing") for number in (1, 2))
     member = Consumer("billing", coordinator, 0, member_id="member")
     ledger.claims.on_assigned(member, [ORDERS], 0)

@@ -9,6 +9,7 @@ from minikafka.broker.clients.claims import Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Lookup
 from minikafka.broker.clients.fetch_follower import FetchFollower
 from minikafka.broker.clients.group_ledger import GroupLedger
+from minikafka.broker.clients.guard import Guard
 from minikafka.broker.clients.jumps import explain_jumps
 from minikafka.core.base.ids import TopicPartition
 
@@ -36,7 +37,7 @@ def begin_at_end(ledger, now_ms):
 
 @pytest.mark.parametrize("late_ms", [150, 1_500], ids=["before the successor", "after it"])
 def test_late_fetch_of_a_revoked_partition_is_attributed_to_the_former_owner_and_is_not_taken_for_a_seek(late_ms):
-    ledger = GroupLedger()
+    ledger = GroupLedger(Guard(), int)
     first, second = (Consumer("billing", connect(0), 0, member_id=name) for name in ("first", "second"))
     assign(ledger, first, 10)
     assign(ledger, second, 100)
