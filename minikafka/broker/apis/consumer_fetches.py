@@ -46,17 +46,21 @@ def record_fetch(
     # Equal to `unadvanced_monotonic_ms` at the arrival of the request, without reading the clock again.
     now_ms = context.received_ms - replicas.clock.advanced_by_ms
     reader.on_fetch(partitions, now_ms, is_read_committed=request.isolation_level == READ_COMMITTED)
-    readings = reader.readings
+    readings, has_new_run = reader.readings, False
     for key, target in targets.items():
         reading = readings.get(key)
         is_new_run = reading is None or reading.end != target.fetch_offset
         if is_new_run and (replica := _readable_replica(replicas, target)) is not None:
             clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
+            has_new_run = True
     for each in () if idle is None else idle.entered:
         key, offset = (each.topic, each.request.index), each.request.fetch_offset
         reading = readings.get(key)
         if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
             clients.fetches.on_fetch(reader, key, offset, each.partition)
+            has_new_run = True
+    if has_new_run:
+        clients.fetches.wake_held_members()
     return reader
 
 
@@ -127,6 +131,7 @@ def _note_delivery(
     reading = reader.readings.get(key)
     if reading is None or reading.end != offset or reading.topic_id is not replica.topic_id:
         reading = replicas.clients.fetches.on_fetch(reader, key, offset, replica)
+        replicas.clients.fetches.wake_held_members()
         if reading is None:
             return
     if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:

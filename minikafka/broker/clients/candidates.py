@@ -5,7 +5,7 @@ of too many, and leave the choice to `seats.py`.
 """
 
 from collections.abc import Iterator
-from itertools import islice
+from itertools import chain, islice
 
 from minikafka.broker.clients.claim_table import HOLD_MS, ClaimTable
 from minikafka.broker.clients.claims import Claim
@@ -31,7 +31,11 @@ def offer(claims: ClaimTable, reading: Reading, namesakes: list[Claim]) -> dict[
         is_unlikely = is_older or (is_silent and not (claim.takers or claim.is_served()))
         for seat in _seats_for(claim, reading):
             is_late = seat.rivals_until_ms <= connection.opened_ms or seat.opened_ms + RECONNECT_MS <= reading.began_ms
-            is_free = seat.may_be_vacant or not is_late
+            is_free = (
+                seat.may_be_vacant
+                or not is_late
+                or (reading.began_ms < seat.opened_ms + RECONNECT_MS and seat.is_contested)
+            )
             if not (is_free or (seat.is_weak and claim.has_presumed_takers())):
                 continue
             others = [each for each in _other_filled_seats(seat) if not _has_isolation_level(each, connection)]
@@ -70,7 +74,8 @@ def _seats_for(claim: Claim, reading: Reading) -> Iterator[Seat]:
     for seat in [each for each in consumer.seats if not each.is_open][:-_FORMER_SEATS_MAX]:
         del consumer.seats[seat]
     is_optional = bool(running) or claim.is_revoked or consumer.may_have_left or _may_be_tool(claim, connection.broker)
-    yield Seat(consumer, connection.broker, opened_ms, until_ms, is_optional)
+    is_unasked = is_start and claim.question is None
+    yield Seat(consumer, connection.broker, opened_ms, until_ms, is_optional, is_unasked)
 
 
 def _may_be_tool(claim: Claim, broker: int) -> bool:
@@ -85,13 +90,13 @@ def fits(claims: ClaimTable, seat: Seat, reading: Reading) -> bool:
     """Return True if a reading is where the consumer of a seat had to go on, or had to begin."""
     consumer, move = seat.consumer, reading.move
     claim = claims.last_claim_of(consumer, reading.partition)
-    lost_ms = max(each.closed_ms for each in (consumer.connection, *consumer.latest_readers))
-    if claim is None or lost_ms + RECONNECT_MS < reading.began_ms:
+    connections = chain([consumer.connection], consumer.latest_readers)
+    if claim is None or all(each.closed_ms + RECONNECT_MS < reading.began_ms for each in connections):
         return False
     is_reset = bool(reading.edges) and _reset_edge_of(seat) in (None, *reading.edges)
     is_asked = claim.question is not None and not claim.is_served_without(seat, reading)
     own = consumer.readings_of(claim.partition) if any(each is not seat for each in consumer.seats) else ()
-    former = (*own, *(() if is_asked else claim.former))
+    former = chain(own, () if is_asked else claim.former)
     for each in (each for each in former if seat not in each.connection.seats):
         is_gone = each.topic_id != reading.topic_id or not move.log_start <= each.end <= move.log_end
         if (is_reset and is_gone) or (_continues(reading, each) and (is_reset or not move.was_refused)):
@@ -104,7 +109,7 @@ def fits(claims: ClaimTable, seat: Seat, reading: Reading) -> bool:
 
 def _other_filled_seats(seat: Seat) -> Iterator[Seat]:
     others = (each for each in reversed(seat.consumer.seats) if each is not seat and each.occupants)
-    return islice((each for each in others if not each.may_be_vacant), _FORMER_SEATS_MAX)
+    return islice((each for each in others if not (each.may_be_vacant or each.is_contested)), _FORMER_SEATS_MAX)
 
 
 def _has_isolation_level(seat: Seat, connection: ClientConnection) -> bool:

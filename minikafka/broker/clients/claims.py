@@ -121,7 +121,8 @@ class Claim:
             each
             for each in (*self.consumer.readings_of(self.partition), *self.former)
             if each not in self.takers and each.last_fetch_ms > self.at_ms
-            if any(self.may_continue(each, owner) for owner in each.connection.owners_in(self.group))
+            if each.connection.owners.get(self.group) is self.consumer  # the usual case, which needs no search
+            or any(self.may_continue(each, owner) for owner in each.connection.owners_in(self.group))
         ]
 
     def holders(self) -> list[Reading]:

@@ -63,7 +63,14 @@ class CommitFollower:
             progress.reset(move, now_ms)
             for trail in progress.trails if commit.is_members or commit.producer_id is not None else ():
                 trail.begin_at(max(trail.known_from, commit.offset))  # its fetches were not seen
-        elif self._explain_commit(group, progress, topic.topic_id, commit, move, now_ms):
+        elif commit.consumer.is_lost_in_crowd or (commit.producer_id is not None and group.has_only_lost_consumers):
+            progress.commit(commit.offset, commit.producer_id, None, is_retry=False)
+            for trail in progress.trails:
+                trail.begin_at(max(trail.known_from, commit.offset))
+            self._ledger.on_committed(progress, commit.producer_id)
+        elif self._explain_commit(progress, topic.topic_id, commit, move, now_ms):
+            if not commit.is_members and commit.producer_id is None:
+                progress.on_commit_without_member(commit.connection)
             is_retry = commit.consumer.refused_commits.pop(commit.partition, None) == commit.offset
             progress.commit(commit.offset, commit.producer_id, commit.connection, is_retry=is_retry)
             self._ledger.on_committed(progress, commit.producer_id)
@@ -88,7 +95,7 @@ class CommitFollower:
                 each.on_commit(now_ms, is_new=commit.offset != progress.committed)
 
     def _explain_commit(
-        self, group: GroupHistory, progress: GroupProgress, topic_id: TopicId, commit: Commit, move: Move, now_ms: int
+        self, progress: GroupProgress, topic_id: TopicId, commit: Commit, move: Move, now_ms: int
     ) -> bool:
         """Find the trails that explain a commit, or else its reason. Return False if a tool has made it."""
         consumer = commit.consumer
@@ -112,40 +119,50 @@ class CommitFollower:
         starting = self._explain_commit_of_start(progress, topic_id, consumer, move) if may_precede_fetch else []
         explaining = [each for each in find_explaining() if each in possible]
         is_explained = starting or may_precede_fetch or any(each.is_running for each in explaining)
-        if not (is_explained or consumer.is_lost_in_crowd):
+        if not is_explained:
             may_take_over = commit.is_members and not explaining and not any(each.is_running for each in possible)
-            readings = [
-                each
-                for each in self._ledger.reads(topic_id, commit.partition.partition).unproven
-                | dict.fromkeys(consumer.readings_of(commit.partition))
-                if each.topic_id == topic_id
-                and may_commit(each)
-                and not consumer.has_confirmed_rival_of(each)
-                and not any(each in trail.cursors for trail in possible)
-                if not each.connection.owners
-                or any(seat.consumer.group == group.name for seat in each.connection.seats)
-                or (_is_loosely_owned(each.connection) and not commit.is_members)
-                or (may_take_over and not each.connection.is_proven)
-            ]
-            if self._adopt(progress, consumer, readings, move, now_ms, may_be_closed=is_known and not explaining):
+            unfollowed = self._unfollowed_readings(commit, topic_id, possible, may_take_over=may_take_over)
+            readings = [each for each in unfollowed if may_commit(each)]
+            may_be_closed = is_known and not explaining
+            adopted = self._adopt(progress, consumer, readings, move, now_ms, may_be_closed=may_be_closed)
+            if adopted and not is_known:
+                progress.on_adopted(adopted, consumer.connection)
+            if adopted:
                 possible = progress.possible_trails()
                 explaining = [each for each in find_explaining() if each in possible]
-        if not (
-            is_known
-            or starting
-            or explaining
-            or any(each.is_running and each.reading and may_commit(each.reading) for each in possible)
-        ):
+        is_running = any(each.is_running and each.reading and may_commit(each.reading) for each in possible)
+        if not (is_known or starting or explaining or is_running):
             return False
         # A position in a deleted topic says nothing about the connections that read the new one.
         may_be_former = progress.committed is None and move.offset in (progress.former_positions or ())
         if explaining and move.offset != progress.committed and not (may_precede_fetch or may_be_former):
             self._settle(progress, [each for each in possible if each in explaining or each in starting])
-        if unexplained := [each for each in progress.trails if not each.explains(move.offset) and each not in starting]:
-            log_end = self._log_end(commit.partition)
-            for trail in unexplained:
-                trail.note_unexplained_commit(move, progress.past, log_end)
+        for trail in (each for each in progress.trails if not each.explains(move.offset) and each not in starting):
+            trail.note_unexplained_commit(move, progress.past, self._log_end(commit.partition))
         return True
+
+    def _unfollowed_readings(
+        self, commit: Commit, topic_id: TopicId, trails: list[Trail], *, may_take_over: bool
+    ) -> list[Reading]:
+        """Return the readings that no trail follows, and that may still be those of the client that has committed.
+
+        Args:
+            may_take_over: True to include those that seem to belong to another group.
+        """
+        consumer = commit.consumer
+        assert consumer is not None
+        unproven = self._ledger.reads(topic_id, commit.partition.partition).unproven
+        return [
+            reading
+            for reading in unproven | dict.fromkeys(consumer.readings_of(commit.partition))
+            if reading.topic_id == topic_id
+            and not consumer.has_confirmed_rival_of(reading)
+            and not any(reading in trail.cursors for trail in trails)
+            if not reading.connection.owners
+            or any(seat.consumer.group == consumer.group for seat in reading.connection.seats)
+            or (_is_loosely_owned(reading.connection) and not commit.is_members)
+            or (may_take_over and not reading.connection.is_proven)
+        ]
 
     def _may_precede_fetch(self, progress: GroupProgress, topic_id: TopicId, offset: Offset) -> bool:
         """Return True if a consumer may commit its first position before it fetches, which identifies no connection."""
@@ -196,8 +213,8 @@ class CommitFollower:
         now_ms: int,
         *,
         may_be_closed: bool,
-    ) -> bool:
-        """Follow the readings of a consumer that chooses its own offsets, if any explains its commit."""
+    ) -> list[Reading]:
+        """Follow and return the readings of a consumer that chooses its own offsets, if any explains its commit."""
         fitting = [each for each in readings if any(start < move.offset <= end for start, end, _ in each.sent())]
         if not (fitting or consumer.member_id) and 0 < move.offset != progress.committed:
             # The consumer has sought to the end of the log. A reader at `latest` would have looked that offset up.
@@ -208,7 +225,7 @@ class CommitFollower:
             ]
         running = [each for each in fitting if each.connection.is_open]
         if not (running or (fitting and may_be_closed)):
-            return False
+            return []
         latest = max(running or fitting, key=lambda each: (each.last_fetch_ms, each.began_ms)).connection
         namesakes = [each for each in readings if each.connection.client_id == latest.client_id]
         chosen = [each for each in running if each in namesakes and each.connection.broker == latest.broker]
@@ -217,12 +234,10 @@ class CommitFollower:
             consumer = latest.owners.get(consumer.group) or Consumer(consumer.group, latest, now_ms)
         others = (each.connection for each in namesakes if each not in chosen and not each.connection.owners)
         former = {each for each in others if not each.is_open or each.broker != latest.broker}
-        progress.adopt(
-            self._ledger.ownership.adopt(consumer, chosen, now_ms),
-            [each for each in namesakes if each.connection in former],
-            move,
-        )
-        return True
+        predecessors = [each for each in namesakes if each.connection in former]
+        progress.adopt(self._ledger.ownership.adopt(consumer, chosen, now_ms), predecessors, move)
+        self._ledger.on_followed(progress, consumer)
+        return chosen
 
     def _settle(self, progress: GroupProgress, explaining: list[Trail]) -> None:
         for seat, connections in progress.settle(explaining).items():
@@ -240,6 +255,7 @@ class CommitFollower:
             progress = self._ledger.progress(self._ledger.group(consumer.group), topic.topic_id, partition, topic)
             move = Move(0, topic.partitions[partition.partition].leader_epoch)
             progress.adopt(self._ledger.ownership.adopt(consumer, readings, now_ms), [], move)
+            self._ledger.on_followed(progress, consumer)
 
 
 def _is_loosely_owned(connection: ClientConnection) -> bool:

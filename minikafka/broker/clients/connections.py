@@ -183,9 +183,9 @@ class Consumer(Struct, eq=False):
             for each in seats
         )
 
-    def readings_of(self, partition: TopicPartition) -> list[Reading]:
-        """Return the readings of a partition on the connections that may be its own."""
-        return [each.partitions[partition] for each in self.readers if partition in each.partitions]
+    def readings_of(self, partition: TopicPartition) -> Iterator[Reading]:
+        """Yield the readings of a partition on the connections that may be its own."""
+        return (each.partitions[partition] for each in self.readers if partition in each.partitions)
 
     def on_request(self, connection: ClientConnection, now_ms: int) -> None:
         """Note a request to the coordinator, which may have come on a new connection."""
@@ -216,6 +216,11 @@ class Consumer(Struct, eq=False):
         if self.first_commit_ms is None:
             self.first_commit_ms = now_ms
 
+    def on_asking(self) -> None:
+        """Note that it asks for its offsets, and so does not choose its own."""
+        for seat in self.seats:
+            seat.on_asked()
+
     def lose_in_crowd(self) -> None:
         """Stop looking for its connections."""
         self.is_lost_in_crowd = True
@@ -232,6 +237,7 @@ class Seat(Struct, eq=False):
         opened_ms: when the need arose.
         rivals_until_ms: a connection that opens later is no rival for an occupant that fits.
         is_optional: the consumer may not need it. It may have left, have its former connection, or have lost the partition.
+        is_unasked: the consumer has not asked for its offsets, so it may be about to seek, and can begin anywhere.
         candidates: each with True if it has begun where the consumer had to, in all its partitions.
         reset_edges: where each candidate has gone without a valid offset, which shows its `auto.offset.reset`.
         is_confirmed: a commit has shown that the consumer's connection is among the candidates.
@@ -243,6 +249,7 @@ class Seat(Struct, eq=False):
     opened_ms: int
     rivals_until_ms: int = 0
     is_optional: bool = False
+    is_unasked: bool = False
     candidates: dict[ClientConnection, bool] = {}
     reset_edges: dict[ClientConnection, LogEdge] = {}
     is_confirmed: bool = False
@@ -258,6 +265,16 @@ class Seat(Struct, eq=False):
     def is_open(self) -> bool:
         """True if the connection of an occupant is open."""
         return any(each.is_open for each in self.occupants)
+
+    @property
+    def is_contested(self) -> bool:
+        """True if an occupant may instead belong to a namesake that seeks at its start, whether or not it fits here."""
+        group = self.consumer.group
+        return not self.is_confirmed and any(
+            other.is_unasked and not other.is_confirmed and other.consumer.group != group
+            for each in self.occupants
+            for other in each.seats
+        )
 
     @property
     def is_unused(self) -> bool:
@@ -291,6 +308,10 @@ class Seat(Struct, eq=False):
     def reopen(self, opened_ms: int, rivals_until_ms: int) -> None:
         """Accept new candidates, because the consumer starts again."""
         self.opened_ms, self.rivals_until_ms = opened_ms, rivals_until_ms
+
+    def on_asked(self) -> None:
+        """Note that the consumer asks for its offsets."""
+        self.is_unasked = False
 
     def require(self) -> None:
         """Note that the consumer does need this connection."""
@@ -478,6 +499,12 @@ class ClientConnection(Struct, eq=False):
     def is_open(self) -> bool:
         """True if it has not ended, and its client has not left."""
         return self.socket is not None and not self.socket.client_has_left
+
+    @property
+    def left_ms(self) -> float | None:
+        """When its client has closed it; infinity if the broker has yet to close its side, and otherwise None."""
+        is_leaving = self.socket is not None and self.socket.has_received_end
+        return self.closed_ms if self.has_left or is_leaving else None
 
     @property
     def consumer(self) -> Consumer | None:

@@ -56,6 +56,10 @@ class FetchFollower:
         connection.out_of_range.pop(partition, None)
         return reading
 
+    def wake_held_members(self) -> None:
+        """Call this after the runs that one request has begun, because a namesake may have waited for them."""
+        self._ledger.claims.changed.notify_watchers()
+
     def _drop_pending(self, reading: Reading, offset: Offset) -> None:
         for trail in (trail for each in self._followers(reading) for trail in each.trails if reading in trail.cursors):
             trail.drop_pending_from(offset)
@@ -97,6 +101,9 @@ class FetchFollower:
         for progress in followers:
             if progress.group not in taken:
                 progress.jump(reading, reading.move)
+        for seat in list(reading.seats):
+            if any(each.is_crowded and each.group == seat.consumer.group for each in followers):
+                self._ledger.give_up(seat.consumer)
 
     def _note_move(self, reading: Reading, log: PartitionLog) -> None:
         """Store the facts about the start of a reading's current run."""
@@ -152,3 +159,4 @@ class FetchFollower:
             is_reset = committed is None or not log.log_start_offset <= committed <= lookup.offset
             if is_reset and (reading.topic_id, reading.end) == (replica.topic_id, lookup.offset):
                 self._jump(reading, lookup.offset, log)
+                self.wake_held_members()

@@ -1,6 +1,6 @@
 """The members and consumers of one group, and its progress in each partition. Times are steady."""
 
-from collections.abc import Container
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
@@ -73,6 +73,8 @@ class GroupHistory:
         subscriptions: the topics that any of its consumers has subscribed to.
         former_positions: the offsets that it had reached in the partitions of deleted topics.
         is_removed: True if its coordinator no longer has it, because its offsets have expired.
+        crowded_client_id: the client id of the consumers that had too many namesakes to be told apart.
+        has_successor: True if a consumer with another client id has begun to fetch since.
         saved: a copy in a snapshot that still equals it.
     """
 
@@ -85,6 +87,8 @@ class GroupHistory:
     former_positions: dict[TopicPartition, range] = field(default_factory=dict)
     progress: dict[tuple[TopicId, int], GroupProgress] = field(default_factory=dict)
     is_removed: bool = False
+    crowded_client_id: str | None = None
+    has_successor: bool = False
     saved: GroupHistory | None = None
 
     @property
@@ -92,6 +96,43 @@ class GroupHistory:
         """True if one of its clients is connected."""
         members = (each.consumer for each in reversed(self.members.values()) if each.consumer is not None)
         return any(each.is_connected for each in members) or any(each.is_connected for each in reversed(self.consumers))
+
+    @property
+    def has_only_lost_consumers(self) -> bool:
+        """True if the history has given up on it, and follows none of its consumers."""
+        return self.crowded_client_id is not None and not self.has_successor
+
+    @property
+    def is_given_up(self) -> bool:
+        """True from a crowd of namesakes until its consumers have restarted with another client id."""
+        if self.crowded_client_id is None:
+            return False
+        return not self.has_successor or any(
+            each.is_lost_in_crowd and each.is_connected for each in self.all_consumers()
+        )
+
+    def all_consumers(self) -> Iterator[Consumer]:
+        """Yield its members and its other consumers, some of them twice."""
+        yield from self.consumers
+        yield from (each.consumer for each in self.members.values() if each.consumer is not None)
+
+    def give_up(self, client_id: str) -> None:
+        """Stop following its consumers with a client id, and forget what they may have been sent."""
+        self.crowded_client_id, self.has_successor, self.saved = client_id, False, None
+        for consumer in self.all_consumers():
+            if consumer.client_id == client_id:
+                consumer.lose_in_crowd()
+        for progress in self.progress.values():
+            progress.forget_trails()
+
+    def on_new_consumer(self, consumer: Consumer) -> None:
+        """Leave a consumer alone if it belongs to the crowd."""
+        if consumer.client_id == self.crowded_client_id and self.is_given_up:
+            consumer.lose_in_crowd()
+
+    def on_followed(self) -> None:
+        """Note that a consumer which the history follows has begun to fetch."""
+        self.has_successor = self.crowded_client_id is not None
 
     def unreplaced_members(self, present: Container[str]) -> dict[str, KnownMember]:
         """Return the current members, and the former ones that no other has replaced.

@@ -5,17 +5,18 @@ A group that is dropped to make room stays in `forgotten` for as long as its coo
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol
 
-from minikafka.broker.clients.claim_table import ClaimTable
+from minikafka.broker.clients.claim_table import HOLD_MS, ClaimTable
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import (
     ClientConnection,
     Consumer,
     LogEdge,
     Reading,
+    Seat,
     put_newest,
 )
 from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
@@ -86,7 +87,7 @@ class GroupLedger:
         self.guard = guard
         self._steady_ms = steady_ms
         self.claims = ClaimTable()
-        self.ownership = Ownership(self.claims, self._progress_of)
+        self.ownership = Ownership(self.claims, self)
         self.groups: dict[str, GroupHistory] = {}
         self.forgotten: dict[str, None] = {}
         self._partitions: dict[tuple[TopicId, int], PartitionReads] = {}
@@ -101,7 +102,9 @@ class GroupLedger:
         progress.catch_up()
         for seat in list(progress.offers) if len(progress.trails) > 1 else ():
             self.ownership.review(seat)
-        return progress.possible_trails()
+        now_ms = self._steady_ms()
+        # The real connection may be about to come, beside that of a namesake which has sought.
+        return progress.possible_trails(lambda seat: now_ms < seat.opened_ms + HOLD_MS and seat.is_contested)
 
     def readers_of(self, topic_id: TopicId, partition: TopicPartition) -> Collection[str]:
         """Return the groups that have read a partition, or subscribe to its topic."""
@@ -129,7 +132,26 @@ class GroupLedger:
 
     # --- leaders ---
 
-    def _progress_of(self, claim: Claim, reading: Reading) -> GroupProgress | None:
+    def follow_without_trail(self, seat: Seat, reading: Reading) -> bool:
+        """Return True if the group of a seat follows other readings that stand for this one."""
+        group = self.groups.get(seat.consumer.group)
+        progress = None if group is None else group.progress.get((reading.topic_id, reading.partition.partition))
+        return progress is not None and progress.add_without_trail(seat, reading)
+
+    def on_followed(self, progress: GroupProgress, consumer: Consumer) -> None:
+        """Note that a group follows a reading of a consumer, and give up if that has exceeded a limit."""
+        if progress.is_crowded:
+            self.give_up(consumer)
+        elif (group := self.groups.get(progress.group)) is not None:
+            group.on_followed()
+
+    def give_up(self, consumer: Consumer) -> None:
+        """Stop telling the connections of a consumer's group from those of its namesakes."""
+        consumer.lose_in_crowd()
+        (self.groups.get(consumer.group) or self.group(consumer.group)).give_up(consumer.client_id)
+
+    def progress_of(self, claim: Claim, reading: Reading) -> GroupProgress | None:
+        """Return the entry of a claim's group for a reading; None if its topic is deleted."""
         if (reading.topic_id, reading.partition.partition) not in self._partitions:
             return None
         # `group` would change the order of the groups, over which a caller of `trails_of` may iterate.
@@ -251,7 +273,7 @@ class GroupLedger:
         group = self.groups.pop(name, None)
         if group is None:
             return
-        for consumer in _consumers_of(group):
+        for consumer in group.all_consumers():
             if withdraws or not consumer.is_connected:
                 self.claims.withdraw(consumer)
         for key in group.progress:
@@ -350,8 +372,3 @@ def merge_groups(base: SavedGroups, before: SavedGroups, after: SavedGroups) -> 
         if (old := before.groups.get(name)) is not None and old is not new:
             groups[name] = (base.groups.get(name) or GroupHistory(name)).with_changes(old, new)
     return SavedGroups(groups, apply_changes(base.forgotten, before.forgotten, after.forgotten))
-
-
-def _consumers_of(group: GroupHistory) -> Iterator[Consumer]:
-    yield from group.consumers
-    yield from (each.consumer for each in group.members.values() if each.consumer is not None)

@@ -4,10 +4,12 @@ A connection that may be the group's adds a trail, and a commit removes those th
 `check_invariants` states what holds after each of these steps.
 """
 
-from collections.abc import Container
+from collections.abc import Callable, Container
 from dataclasses import dataclass, field, replace
-from math import inf
+from typing import NamedTuple
 
+from minikafka.broker.clients.candidates import CONNECT_MS
+from minikafka.broker.clients.claim_table import HOLD_MS
 from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import ClientConnection, Move, Reading, Seat
 from minikafka.broker.clients.handovers import Committer, Rewind
@@ -16,9 +18,34 @@ from minikafka.broker.clients.trail import Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 
 TRAILS_MAX = 32
-"""With more possible histories, all answers about the partition are uncertain."""
-_TAKERS_MAX = 8
+"""With more possible histories in one partition, the history gives up on the group."""
+SEATS_MAX = 128
+"""It also gives up if this many seats have possible histories that no commit has settled."""
+_TAKERS_MAX = 4
 """Beyond this number, a connection gets no trail of its own if another has begun at the same offset."""
+_ADOPTIONS_MAX = 8
+
+
+class Adoption(NamedTuple):
+    """Readings that count for a group from `start` on, because a client without a membership has committed their offsets.
+
+    That client may be a consumer with `assign()` and `seek()`, or a tool beside a reader without a group.
+    """
+
+    start: Offset
+    readings: tuple[Reading, ...]
+    committer: ClientConnection
+
+    @property
+    def is_doubtful(self) -> bool:
+        """True if a reader has outlived the client that has committed. A consumer closes all its connections at once."""
+        left_ms = self.committer.left_ms
+        return left_ms is not None and any(
+            each.connection.closed_ms > left_ms + CONNECT_MS
+            if each.connection.socket is None
+            else each.connection.left_ms is None
+            for each in self.readings
+        )
 
 
 @dataclass(slots=True, eq=False)
@@ -36,8 +63,8 @@ class GroupProgress:
         claim: the latest claim with a taker.
         offers: the connections that have got trails, for each seat that can still matter.
         is_sampled: True if some takers of `claim` have no trail.
-        is_crowded: True if a possible history has no trail, so that all answers are uncertain.
-        crowd_start: the highest offset at which an unattributed connection has begun after it had asked for the log's end.
+        is_crowded: True if a possible history has no trail, so that the history has to give up on the group.
+        adoptions: the commits that may be those of a tool, beside a reader without a group.
         steady: the reading of the only trail, while it explains the commits on `steady_connection` without any work.
     """
 
@@ -59,7 +86,7 @@ class GroupProgress:
     offers: dict[Seat, frozenset[ClientConnection]] = field(default_factory=dict)
     is_sampled: bool = False
     is_crowded: bool = False
-    crowd_start: Offset | None = None
+    adoptions: tuple[Adoption, ...] = ()
     steady: Reading | None = None
     steady_connection: ClientConnection | None = None
 
@@ -87,13 +114,13 @@ class GroupProgress:
             self.trails[0].confirm(self.committed or 0)
             self.steady = None if ends_steady else self.steady
 
-    def possible_trails(self, now_ms: float = inf) -> list[Trail]:
-        """Return the trails that agree with the occupants of the seats, except for seats that can still get a rival."""
+    def possible_trails(self, is_undecided: Callable[[Seat], bool] = lambda seat: False) -> list[Trail]:
+        """Return the trails that agree with the occupants of the seats, except for seats that are undecided."""
         if len(self.trails) == 1:
             return self.trails
         trails = self.trails
         for seat, offered in self.offers.items():
-            if now_ms < seat.rivals_until_ms and not seat.is_confirmed:
+            if not seat.is_confirmed and is_undecided(seat):
                 continue
             # An occupant that does not read this partition leaves the seat vacant here.
             choices = {each if each in offered else None for each in seat.occupants}
@@ -113,6 +140,18 @@ class GroupProgress:
             for trail in self.trails:
                 trail.begin_at(offset)
 
+    def forget_trails(self) -> None:
+        """Begin again at the committed offset, because the history has given up on the group."""
+        self.trails = [Trail("first" if self.committed is None else "later", known_from=self.committed or 0)]
+        self.offers, self.claim, self.steady, self.adoptions = {}, None, None, ()
+        self.is_sampled = self.is_crowded = False
+
+    def offsets_of_possible_resets(self) -> list[range]:
+        """Return the offsets that count as consumed, unless a tool has moved the group past them."""
+        doubtful = (each for each in self.adoptions if each.is_doubtful)
+        ends = ((each.start, max(reading.end for reading in each.readings)) for each in doubtful)
+        return [range(start, min(end, self.committed or 0)) for start, end in ends]
+
     # --- positions ---
 
     def on_asked(self, claim: Claim, offset: Offset | None, *, is_written: bool) -> None:
@@ -122,7 +161,6 @@ class GroupProgress:
             is_written: True if the coordinator has an offset, even one that is not replicated and so not given out.
         """
         self.asked = claim
-        self.is_crowded |= claim.consumer.is_lost_in_crowd
         if offset is not None:
             self.begin_at(offset)
         stable = next(iter(self.before_transactions.values()), self.committed)
@@ -135,22 +173,27 @@ class GroupProgress:
                     trail.drop_pending()
                     self.doubtful_commit = trail.end
 
+    def add_without_trail(self, seat: Seat, reading: Reading) -> bool:
+        """Return True if a reading needs no trail, because enough others for its seat have begun at its offset."""
+        offered, claim = self.offers.get(seat, frozenset()), self.claim
+        if len(offered) < _TAKERS_MAX or reading.connection in offered or claim is None:
+            return False
+        if not any(each.start == reading.start and each.claim is claim for each in self.trails):
+            return False
+        self.offers[seat], self.is_sampled = offered | {reading.connection}, True
+        return True
+
     def take(self, claim: Claim, seat: Seat, reading: Reading) -> None:
         """Let a reading meet a claim in the trails in which its connection fills a seat."""
         for trail in self._trails_with(claim, seat, reading):
             trail.take(claim, reading, reading.move, self.past)
         self.check_invariants()
 
-    def lose_in_crowd(self, reading: Reading) -> None:
-        """Note that a reading without a trail may be the group's."""
-        self.is_crowded = True
-        if reading.run_origin == "latest":
-            self.crowd_start = max(self.crowd_start or 0, reading.move.offset)
-
     def adopt(self, claim: Claim, predecessors: list[Reading], move: Move) -> None:
         """Add the trails in which the takers of a claim were reading for the group all along."""
         for reading, start in claim.takers.items():
-            for trail in self._trails_with(claim, start.seat, reading):
+            is_sampled = claim is self.claim and self.add_without_trail(start.seat, reading)
+            for trail in () if is_sampled else self._trails_with(claim, start.seat, reading):
                 trail.adopt(claim, reading, predecessors, move, self.past)
 
     def _trails_with(self, claim: Claim, seat: Seat, reading: Reading) -> list[Trail]:
@@ -161,16 +204,15 @@ class GroupProgress:
             self._drop_settled(connection.broker, connection.last_fetch_ms)
         if claim is not self.claim:
             self.claim, self.is_sampled = claim, False
+        if len(self.offers) >= SEATS_MAX and seat not in self.offers:
+            self.is_crowded = True
+            return []
         offered = self.offers.get(seat, frozenset())
         self.offers[seat] = offered | {connection}
         wanted = connection if connection in offered else None
         found = [each for each in self.trails if wanted in each.choices(seat)]
         if wanted is None and seat.is_optional:
             found = [each for each in found if not (each.is_running and _runs_at(each, seat.broker))]
-        starts = (each.lowest for each in self.trails if each.claim is claim)
-        if wanted is None and len(offered) >= _TAKERS_MAX and reading.start in starts:
-            self.is_sampled = True
-            return []
         # A trail that is also true with another connection, or with none, stays as a copy.
         may_be_foreign = wanted is None and not connection.is_proven
         shared = [each for each in found if may_be_foreign or len(each.choices(seat)) > 1]
@@ -191,7 +233,12 @@ class GroupProgress:
         def content(trail: Trail) -> object:
             return trail.reading if trail.is_running and _runs_at(trail, leader) else None, trail.content()
 
-        trails, self.trails = self.possible_trails(now_ms if len(self.trails) <= _TAKERS_MAX else inf), []
+        def can_get_rival(seat: Seat) -> bool:
+            if now_ms < seat.opened_ms + HOLD_MS and seat.is_contested:
+                return True
+            return now_ms < seat.rivals_until_ms and len(self.trails) <= _TAKERS_MAX
+
+        trails, self.trails = self.possible_trails(can_get_rival), []
         for trail in trails:
             twin = next((each for each in self.trails if content(each) == content(trail)), None)
             if twin is None:
@@ -206,6 +253,8 @@ class GroupProgress:
 
     def jump(self, reading: Reading, move: Move) -> None:
         """Follow a reading to the offset of its new run."""
+        if self.is_sampled and reading.previous_end < move.offset:  # the others no longer stand for it
+            self.is_crowded |= not any(reading in each.cursors for each in self.trails)
         for trail in self.trails:
             if reading in trail.cursors:
                 trail.jump(reading, move, self.past)
@@ -223,6 +272,18 @@ class GroupProgress:
     def note_committer(self, committer: Committer, *, is_transaction: bool) -> None:
         """Note who has made a commit."""
         self.committer, self.is_committed_in_transaction = committer, is_transaction
+
+    def on_adopted(self, readings: list[Reading], committer: ClientConnection) -> None:
+        """Note that only the next commit, which names no member, ties some readings to the group."""
+        doubtful = [each for each in self.adoptions if each.is_doubtful]
+        if len(doubtful) >= _ADOPTIONS_MAX:
+            doubtful[:2] = [doubtful[1]._replace(start=min(doubtful[0].start, doubtful[1].start))]
+        self.adoptions = (*doubtful, Adoption(self.committed or 0, tuple(readings), committer))
+
+    def on_commit_without_member(self, committer: ClientConnection) -> None:
+        """Let a later commit for the adopted readings take the place of the first."""
+        if self.adoptions and any(each.reading in self.adoptions[-1].readings for each in self.trails):
+            self.adoptions = (*self.adoptions[:-1], self.adoptions[-1]._replace(committer=committer))
 
     def on_offset_dropped(self) -> None:
         """Note the commit of a negative offset."""

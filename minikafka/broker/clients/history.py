@@ -238,7 +238,10 @@ class ClientHistory:
 
     def _consumer(self, name: str, connection: ClientConnection) -> Consumer:
         if name not in connection.consumers:
-            put_newest(connection.consumers, name, Consumer(name, connection, self._steady_ms()), _CLIENTS_MAX)
+            consumer, group = Consumer(name, connection, self._steady_ms()), self.ledger.groups.get(name)
+            put_newest(connection.consumers, name, consumer, _CLIENTS_MAX)
+            if group is not None:
+                group.on_new_consumer(consumer)
         return connection.consumers[name]
 
     @guarded
@@ -382,6 +385,8 @@ class ClientHistory:
         if key[1] in self.members_of(key[0]):
             self.on_member(connection.id, connection.client_id, key)
         claims = self.ledger.claims.claims_about_to_start(key[0], connection, partitions)
+        for consumer in dict.fromkeys(each.consumer for each in claims):
+            consumer.on_asking()
         return claims if self.staggers_starts else []
 
     @guarded

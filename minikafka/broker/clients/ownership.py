@@ -7,7 +7,7 @@ The code asserts two invariants: a connection that is not proven has the client 
 the group of a proven connection never changes.
 """
 
-from collections.abc import Callable
+from typing import Protocol
 
 from minikafka.broker.clients import candidates
 from minikafka.broker.clients.candidates import CONNECT_MS
@@ -17,20 +17,35 @@ from minikafka.broker.clients.connections import ClientConnection, Consumer, Rea
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.seats import solve
 
-NAMESAKES_MAX = 100
-"""If a connection may belong to more consumers than this, it gets no owner, because matching them takes too long."""
+WORK_MAX = 25_000
+"""The limit on a connection's partitions times the square of its possible owners, such as 32 groups with 24 partitions.
+
+Each of these groups follows each of their connections in each partition, so this is the work of one reconnection.
+"""
+
+
+class Groups(Protocol):
+    """The groups that follow the readings of their consumers."""
+
+    def progress_of(self, claim: Claim, reading: Reading) -> GroupProgress | None:
+        """Return the entry of a claim's group for a reading; None if its topic is deleted."""
+
+    def follow_without_trail(self, seat: Seat, reading: Reading) -> bool:
+        """Return True if the group of a seat follows other readings that stand for this one."""
+
+    def on_followed(self, progress: GroupProgress, consumer: Consumer) -> None:
+        """Note that a group follows a reading of a consumer."""
+
+    def give_up(self, consumer: Consumer) -> None:
+        """Stop telling the connections of a consumer's group from those of its namesakes."""
 
 
 class Ownership:
-    """Adds the candidates that fetches show, and removes those that later facts contradict.
+    """Adds the candidates that fetches show, and removes those that later facts contradict."""
 
-    Args:
-        progress_of: returns the entry of a claim's group for a reading; None if its topic is deleted.
-    """
-
-    def __init__(self, claims: ClaimTable, progress_of: Callable[[Claim, Reading], GroupProgress | None]) -> None:
+    def __init__(self, claims: ClaimTable, groups: Groups) -> None:
         self._claims = claims
-        self._progress_of = progress_of
+        self._groups = groups
 
     # --- fetches ---
 
@@ -45,40 +60,43 @@ class Ownership:
             changed = [each for each in fitting if not candidates.fits(self._claims, each, reading)]
             for seat in changed:
                 seat.add(connection, fits=False)
-            self._solve(changed + self._offer(reading), [connection])
-        for seat in self._seats_of(connection) if len(connection.partitions) > 1 else ():
-            self._join_seats(seat)
+            changed += self._offer(reading)
+            new_occupants = solve(changed, [connection]) if changed else []
+            self._give_up_if_crowded(connection)
+            self._follow(new_occupants)
+        seats = self._seats_of(connection)
+        for seat in seats if len(connection.partitions) > 1 else ():
+            if len(seat.consumer.seats) > 1:
+                self._join_seats(seat)
         for seat in self._seats_of(connection):
             self._begin(seat, reading)
-        self._claims.changed.notify_watchers()
 
     def _offer(self, reading: Reading) -> list[Seat]:
-        """Make a connection a candidate for the seats of its namesakes, or give up on them if they are too many."""
-        known = {each.consumer for each in reading.connection.seats}
-        namesakes = self._namesake_claims(reading)
-        others = [each for each in namesakes if not (each.consumer in known or each.consumer.is_lost_in_crowd)]
-        offered = candidates.offer(self._claims, reading, others)
-        is_crowd = len(offered) > NAMESAKES_MAX
-        for seat, claim in offered.items() if is_crowd else ():
-            seat.remove(reading.connection)
-            claim.consumer.lose_in_crowd()
-        self._tell_crowd(reading, namesakes)
-        return [] if is_crowd else list(offered)
+        """Make a connection a candidate for the seats of its namesakes."""
+        connection = reading.connection
+        known = {each.consumer for each in connection.seats}
+        # A member can still begin the fetches that it had prepared before it lost the partition.
+        namesakes = self._claims.namesake_claims(reading.partition, connection.client_id, reading.began_ms - HOLD_MS)
+        others = [each for each in namesakes if not (each.consumer.is_lost_in_crowd or each.consumer in known)]
+        # Otherwise a reader that has long left would give its seat's consumer another seat for each later reader.
+        for seat in [*claim.consumer.seats for claim in others]:
+            if len(seat.occupants) > 1 and any(each.has_left for each in seat.occupants):
+                self.review(seat)
+        return list(candidates.offer(self._claims, reading, others))
 
-    def _namesake_claims(self, reading: Reading) -> list[Claim]:
-        """A member can still begin the fetches that it had prepared before it lost the partition."""
-        return self._claims.namesake_claims(reading.partition, reading.connection.client_id, reading.began_ms - HOLD_MS)
-
-    def _tell_crowd(self, reading: Reading, namesakes: list[Claim]) -> None:
-        for claim in (each for each in namesakes if each.consumer.is_lost_in_crowd):
-            if (progress := self._progress_of(claim, reading)) is not None:
-                progress.lose_in_crowd(reading)
+    def _give_up_if_crowded(self, connection: ClientConnection) -> None:
+        """Give up on all possible owners of a connection if following it for each of them would stall the brokers."""
+        if len(connection.owners) == 1 or len(connection.owners) ** 2 * len(connection.fetch_times) <= WORK_MAX:
+            return
+        for seat in list(connection.seats):
+            if connection in seat.occupants and not seat.consumer.is_lost_in_crowd:
+                self._groups.give_up(seat.consumer)
+            seat.remove(connection)
+        connection.note_owners()
 
     def on_moved(self, reading: Reading) -> list[str]:
         """Return the groups whose claims a reading meets by fetching at a new offset."""
         groups = []
-        if reading.run_origin == "latest" and not reading.connection.is_proven:
-            self._tell_crowd(reading, self._namesake_claims(reading))
         for seat in self._seats_of(reading.connection):
             claim = self._claims.claim_for(seat.consumer, reading)
             if claim is None:
@@ -94,15 +112,17 @@ class Ownership:
                 continue
             self._take(claim, seat, reading)
             groups.append(claim.group)
-        if groups:
-            self._claims.changed.notify_watchers()
         return groups
 
     def _seats_of(self, connection: ClientConnection) -> list[Seat]:
         """Return the seats that a running connection may fill."""
         for seat in [each for each in connection.seats if each.consumer.is_gone]:
             self._exclude(seat, connection)
-        return [each for each in connection.seats if connection in each.occupants and not each.consumer.is_gone]
+        return [
+            each
+            for each in connection.seats
+            if connection in each.occupants and not (each.consumer.is_lost_in_crowd or each.consumer.is_gone)
+        ]
 
     def _join_seats(self, seat: Seat) -> None:
         """A consumer that fetches several partitions on one connection has no second one to the same broker."""
@@ -122,6 +142,11 @@ class Ownership:
         consumer = seat.consumer
         if seat in reading.seats or reading.connection not in seat.occupants or consumer.is_gone:
             return
+        if consumer.is_lost_in_crowd:
+            return
+        if len(seat.occupants) > 1 and self._groups.follow_without_trail(seat, reading):
+            reading.seats[seat] = None
+            return
         claim = self._claims.claim_for(consumer, reading)
         if claim is None and consumer.is_member and consumer.is_assigned:
             return  # a member drops the records of a partition that it does not have
@@ -139,8 +164,9 @@ class Ownership:
         has_no_offset = claim.question is not None and claim.question.offset is None
         if len(reading.edges) == 1 and (has_no_offset or reading.move.was_refused):
             seat.reset_edges[reading.connection] = reading.edges[0]
-        if (progress := self._progress_of(claim, reading)) is not None:
+        if (progress := self._groups.progress_of(claim, reading)) is not None:
             progress.take(claim, seat, reading)
+            self._groups.on_followed(progress, claim.consumer)
         if is_needed:  # the connection had begun with a partition that the member had lost
             seat.require()
             self._solve([seat], [reading.connection])
@@ -217,10 +243,13 @@ class Ownership:
 
     def _solve(self, changed: list[Seat], connections: list[ClientConnection], adopted: Seat | None = None) -> None:
         if changed:
-            for seat, connection in solve(changed, connections):
-                for reading in () if seat is adopted else list(connection.partitions.values()):
-                    self._begin(seat, reading)
+            self._follow([pair for pair in solve(changed, connections) if pair[0] is not adopted])
             self._claims.changed.notify_watchers()
+
+    def _follow(self, new_occupants: list[tuple[Seat, ClientConnection]]) -> None:
+        for seat, connection in new_occupants:
+            for reading in list(connection.partitions.values()):
+                self._begin(seat, reading)
 
 
 def _begins_anew(claim: Claim, reading: Reading) -> bool:

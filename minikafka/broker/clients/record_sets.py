@@ -51,6 +51,12 @@ class RecordSet:
     def __and__(self, other: RecordSet) -> RecordSet:
         return self - (self - other)
 
+    def copy(self) -> RecordSet:
+        """Return an equal set."""
+        copy = RecordSet()
+        copy._by_epoch = {epoch: ranges.copy() for epoch, ranges in self._by_epoch.items()}
+        return copy
+
     def add(self, start: Offset, end: Offset, epoch: LeaderEpoch) -> None:
         """Add consecutive records, if there are any."""
         if start < end:

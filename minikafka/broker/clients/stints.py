@@ -4,8 +4,10 @@ A stint lasts until the partition is handed over, or the consumer goes back in a
 also fetches records again after each pause, which is no repeat, so a stint counts each record once.
 """
 
-from dataclasses import dataclass, field, replace
 from math import inf
+
+from msgspec import Struct, field
+from msgspec.structs import replace
 
 from minikafka.broker.clients.connections import Consumer, Reading
 from minikafka.broker.clients.handovers import Rewind, Tenure
@@ -17,8 +19,7 @@ STINTS_MAX = 32
 _READINGS_MAX = 4
 
 
-@dataclass(slots=True, eq=False)
-class Stint:
+class Stint(Struct, eq=False):
     """The records that one consumer was sent.
 
     Attributes:
@@ -45,7 +46,7 @@ class Stints(list[Stint]):
 
     def duplicate(self) -> Stints:
         """Return a copy that later fetches do not change."""
-        return Stints(replace(each, sent=RecordSet(each.sent)) for each in self)
+        return Stints(replace(each, sent=each.sent.copy()) for each in self)
 
     def follow(
         self, consumer: Consumer, reading: Reading, rewind: Rewind | None = None, *, has_sought: bool = False

@@ -5,10 +5,12 @@
 
 from collections import deque
 from collections.abc import Container, Iterable, Mapping
-from dataclasses import dataclass, field, replace
 from heapq import heappop, heappush
 from math import inf
 from typing import Literal
+
+from msgspec import Struct, field
+from msgspec.structs import replace
 
 from minikafka.broker.clients.claims import Claim, Question
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading, Seat
@@ -20,9 +22,10 @@ from minikafka.core.base.ids import Offset, ProducerId
 
 type DeletionReason = Literal["retention", "delete-records"]
 
+_VACANT: frozenset[ClientConnection | None] = frozenset([None])
 
-@dataclass(slots=True, eq=False)
-class Trail:
+
+class Trail(Struct, eq=False):
     """One possible history of a group in a partition.
 
     Attributes:
@@ -49,10 +52,10 @@ class Trail:
     """
 
     start_kind: StartKind
-    assumed: dict[Seat, frozenset[ClientConnection | None]] = field(default_factory=dict)
+    assumed: dict[Seat, frozenset[ClientConnection | None]] = {}
     claim: Claim | None = None
     consumer: Consumer | None = None
-    cursors: dict[Reading, Offset] = field(default_factory=dict)
+    cursors: dict[Reading, Offset] = {}
     reading: Reading | None = None
     start: Offset = 0
     end: Offset = 0
@@ -61,12 +64,12 @@ class Trail:
     fetched_ms: int = NO_POSITION
     reset_ms: int = NO_POSITION - 1
     last_start_at_end: Offset = 0
-    pending: list[Piece] = field(default_factory=list)
+    pending: list[Piece] = []
     abandoned: tuple[Piece, ...] = ()
     sent: RecordSet = field(default_factory=RecordSet)
     confirmed: RecordSet = field(default_factory=RecordSet)
-    offered: dict[ProducerId, list[Piece]] = field(default_factory=dict)
-    deleted: dict[DeletionReason | None, RecordSet] = field(default_factory=dict)
+    offered: dict[ProducerId, list[Piece]] = {}
+    deleted: dict[DeletionReason | None, RecordSet] = {}
     jumps: deque[Jump] = field(default_factory=lambda: deque(maxlen=2 * RANGES_MAX))
     known_from: Offset = 0
     forgotten: range = range(0)
@@ -84,8 +87,8 @@ class Trail:
             assumed=dict(self.assumed),
             cursors=dict(self.cursors),
             pending=list(self.pending),
-            sent=RecordSet(self.sent),
-            confirmed=RecordSet(self.confirmed),
+            sent=self.sent.copy(),
+            confirmed=self.confirmed.copy(),
             offered={producer: list(pieces) for producer, pieces in self.offered.items()},
             deleted=dict(self.deleted),
             jumps=self.jumps.copy(),
@@ -94,7 +97,7 @@ class Trail:
 
     def choices(self, seat: Seat) -> frozenset[ClientConnection | None]:
         """Return the occupants of a seat with which this trail is true."""
-        return self.assumed.get(seat) or frozenset([None])
+        return self.assumed.get(seat) or _VACANT
 
     def absorb(self, twin: Trail, seats: Iterable[Seat]) -> None:
         """Stand for another trail with the same content, too."""

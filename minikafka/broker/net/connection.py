@@ -167,6 +167,7 @@ class Connection(asyncio.BufferedProtocol):
         idle: ends the connection if it is idle; None for connections of brokers.
         link: delays the data if the client's link has a fault; None for connections of brokers.
         client_has_left: True if the client has closed or reset the socket.
+        has_received_end: True once the client has closed the socket, which is one turn of the loop earlier.
         on_made: called once when the connection is open; may be None.
         on_refused: called by `close_for_client_error`; may be None.
         on_delivered: gets the receipts of the responses that reach the client; may be None.
@@ -175,6 +176,7 @@ class Connection(asyncio.BufferedProtocol):
     """
 
     record_id = 0
+    has_received_end = False
     on_delivered: Callable[[list[Any]], None] | None = None
     transit: Transit | None = None
 
@@ -371,6 +373,7 @@ class Connection(asyncio.BufferedProtocol):
 
     @override
     def eof_received(self) -> bool:
+        self.has_received_end = True
         return False
 
     # called by the broker

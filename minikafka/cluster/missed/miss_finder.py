@@ -35,6 +35,8 @@ class GroupMisses:
         client_ids: those of the connections that leave the answer open.
         forgotten: the uncertain ranges that had too many gaps to keep.
         doubtful: the uncertain ranges that only a commit has passed which may belong to a deleted topic.
+        possible_resets: the uncertain ranges that a tool may have skipped while a reader without a group got them.
+        crowded_client_id: set if the cluster has given up on the group, so that all its offsets are uncertain.
         is_dropped: True if the cluster has dropped the group's history, so that the lists are incomplete.
         is_exact: False if the ranges may include markers, because the logs were not read to their end.
     """
@@ -47,13 +49,23 @@ class GroupMisses:
     client_ids: list[str] = field(default_factory=list)
     forgotten: list[MissedRange] = field(default_factory=list)
     doubtful: list[MissedRange] = field(default_factory=list)
+    possible_resets: list[MissedRange] = field(default_factory=list)
+    crowded_client_id: str | None = None
     is_dropped: bool = False
     is_exact: bool = True
 
     def describe_uncertainty(self) -> str | None:
         """Return why the certain ranges may be incomplete, and what to do; None if they are not."""
         if self.is_dropped:
-            return f"{_describe_dropped(self.name)}. Ask earlier, or delete the group to begin a new history"
+            return (
+                f"cannot tell what group {self.name!r} has missed: the cluster keeps the history of {GROUPS_MAX:,} "
+                "groups, and has dropped this one's. Ask earlier, or delete the group to begin a new history"
+            )
+        if self.crowded_client_id is not None:
+            return (
+                f"cannot tell what group {self.name!r} has missed: too many connections with the client id "
+                f"{self.crowded_client_id!r} may be its own. Restart its consumers with a client.id of their own"
+            )
         if not self.uncertain:
             return None
         first = next((each for each in self.uncertain if each not in self.forgotten), self.uncertain[0])
@@ -69,17 +81,15 @@ class GroupMisses:
                 "that name, and its commit may be its position there. Restart the consumer when you re-create a topic"
             )
         ids = format_list(map(repr, self.client_ids[:_CLIENT_IDS_MAX]), "or")
+        if first in self.possible_resets:
+            return (
+                f"cannot tell whether group {self.name!r} got {where}: a client with the id {ids} has committed them "
+                "and has left, but the connection that fetched them has stayed. Give each client a client.id of its own"
+            )
         return (
             f"cannot tell whether group {self.name!r} got {where}: several connections with the client id {ids} may be "
             "its own, and no commit has shown which. Give the group's consumers a client.id of their own"
         )
-
-
-def _describe_dropped(name: str) -> str:
-    return (
-        f"cannot tell what group {name!r} has missed: the cluster keeps the history of {GROUPS_MAX:,} groups, "
-        "and has dropped this one's"
-    )
 
 
 class MissFinder:
@@ -93,6 +103,7 @@ class MissFinder:
     def __init__(
         self, brokers: Brokers, name: str, offsets: dict[TopicPartition, Offset | None], bytes_max: float = inf
     ) -> None:
+        brokers.clients.guard.require_intact()
         self._brokers = brokers
         self._name = name
         self._offsets = offsets
@@ -111,7 +122,7 @@ class MissFinder:
 
     def misses(self) -> GroupMisses:
         """Return all ranges. One is certain if all possible trails have it."""
-        misses = GroupMisses(self._name, is_dropped=self._name in self._ledger.forgotten)
+        misses = self._without_ranges()
         for partition in sorted(self._offsets):
             progress = self.progress_in(partition)
             if progress is None:
@@ -119,64 +130,73 @@ class MissFinder:
             (log,) = self._brokers.logs.of_partitions(partition.topic, [partition.partition])
             if log is None:
                 misses.offline.append(partition)
+            if misses.crowded_client_id is not None:
+                whole = Gap(0, 0 if log is None else log.stable_end, 0, "seek", False, True, True, False)
+                misses.uncertain += self._ranges(partition, [whole])
+                continue
             trails = self._ledger.trails_of(progress)
             answers = [[gap for gap in self._gaps(progress, each) if not gap.is_sent_again] for each in trails]
-            certain, uncertain = _split_by_agreement(answers)
-            if progress.is_crowded and log is not None:
-                certain, uncertain = [], [Gap(0, log.stable_end, 0, "seek", False, True, True, False)]
-            misses.certain += self._ranges(partition, (gap for gap in certain if not gap.is_doubtful))
-            doubtful = self._ranges(partition, (gap for gap in certain if gap.is_doubtful))
-            misses.doubtful += doubtful
-            misses.uncertain += doubtful
+            self._add_ranges(misses, partition, trails, answers)
             if forgotten := next(filter(None, (each.forgotten for each in trails)), None):
-                lowest = min(
-                    answers[0], default=None
-                )  # the reasons are forgotten too, and the next one is the best guess
-                reason = "seek" if lowest is None else lowest.reason
+                # The reasons are forgotten too, and the next one is the best guess.
+                reason = min(answers[0]).reason if answers[0] else "seek"
                 misses.forgotten.append(MissedRange(*partition, forgotten.start, forgotten.stop, reason, True))
                 misses.uncertain.append(misses.forgotten[-1])
-            if ranges := self._ranges(partition, uncertain):
-                misses.uncertain += ranges
-                # A later consumer may have a client id of its own, which is then not the cause.
-                crowd = [each for each in (self._group.consumers if self._group else ()) if each.is_lost_in_crowd]
-                consumers = crowd or [each.consumer for each in trails if each.consumer]
-                misses.client_ids = sorted({*misses.client_ids, *(each.client_id for each in consumers)})
+            for offsets in filter(None, progress.offsets_of_possible_resets()):
+                misses.possible_resets.append(MissedRange(*partition, offsets.start, offsets.stop, "reset", False))
+                misses.uncertain.append(misses.possible_resets[-1])
+                misses.client_ids = sorted(
+                    {*misses.client_ids, *(each.committer.client_id for each in progress.adoptions)}
+                )
         misses.is_exact = self._budget.is_exact
         return misses
 
-    def trails_for_wait(self, progress: GroupProgress) -> list[Trail]:
-        """Return the possible trails without a gap that fails a wait; all of them if each has one."""
-        trails = self._ledger.trails_of(progress)
-        passing = [each for each in trails if not self._unexcused(progress, each)] if len(trails) > 1 else []
-        return passing or trails
-
-    def ranges_that_fail_a_wait(self, cache: ReadableCache) -> list[MissedRange]:
-        """Return the unexcused ranges, including those that are sent again but not committed yet.
+    def misses_that_fail_a_wait(self, cache: ReadableCache) -> GroupMisses:
+        """Return the unexcused ranges of any possible trail, including those that are sent again but not committed yet.
 
         Raises:
-            RuntimeError: the group's history was dropped.
+            RuntimeError: the cluster has dropped the group's history, or has given up on the group.
         """
-        if self._name in self._ledger.forgotten:
-            raise RuntimeError(f"{_describe_dropped(self._name)}. Pass allow_missed=True to wait only for its commits")
-        self._readable, found = cache, []
+        misses = self._without_ranges()
+        if problem := misses.describe_uncertainty():
+            raise RuntimeError(f"{problem}. To wait only for its commits, pass allow_missed=True")
+        self._readable = cache
         for partition in sorted(self._offsets):
-            if (progress := self.progress_in(partition)) is not None and not progress.is_crowded:
-                found += self._unexcused(progress, self.trails_for_wait(progress)[0])
-        return found
+            if (progress := self.progress_in(partition)) is not None:
+                trails = self._ledger.trails_of(progress)
+                answers = [[gap for gap in self._gaps(progress, each) if not self._is_excused(gap)] for each in trails]
+                self._add_ranges(misses, partition, trails, answers)
+        return misses
 
-    def _unexcused(self, progress: GroupProgress, trail: Trail) -> list[MissedRange]:
-        return self._ranges(
-            progress.partition, (gap for gap in self._gaps(progress, trail) if not self._is_excused(gap))
-        )
+    def _without_ranges(self) -> GroupMisses:
+        crowded = self._group.crowded_client_id if self._group is not None and self._group.is_given_up else None
+        return GroupMisses(self._name, is_dropped=self._name in self._ledger.forgotten, crowded_client_id=crowded)
+
+    def _add_ranges(
+        self, misses: GroupMisses, partition: TopicPartition, trails: list[Trail], answers: list[list[Gap]]
+    ) -> None:
+        """Add the gaps of each possible trail in one partition."""
+        certain, uncertain = _split_by_agreement(answers)
+        misses.certain += self._ranges(partition, (gap for gap in certain if not gap.is_doubtful))
+        doubtful = self._ranges(partition, (gap for gap in certain if gap.is_doubtful))
+        misses.doubtful += doubtful
+        misses.uncertain += doubtful
+        if ranges := self._ranges(partition, uncertain):
+            misses.uncertain += ranges
+            misses.client_ids = sorted(
+                {*misses.client_ids, *(each.consumer.client_id for each in trails if each.consumer)}
+            )
 
     def _is_excused(self, gap: Gap) -> bool:
-        return gap.is_doubtful or gap.reason in DELIBERATE_REASONS or (gap.is_first_start and self._has_consumed)
+        if gap.is_doubtful:
+            return gap.is_sent_again  # as in `misses`, the next commit of the running consumer decides
+        return gap.reason in DELIBERATE_REASONS or (gap.is_first_start and self._has_consumed)
 
     @cached_property
     def _has_consumed(self) -> bool:
         assert self._group is not None
-        trails = (trail for each in list(self._group.progress.values()) for trail in self._ledger.trails_of(each))
-        return any(each.confirmed or each.known_from for each in trails)
+        answers = (self._ledger.trails_of(each) for each in list(self._group.progress.values()))
+        return any(all(each.confirmed or each.known_from for each in trails) for trails in answers)
 
     def _gaps(self, progress: GroupProgress, trail: Trail) -> Iterator[Gap]:
         partition = progress.partition

@@ -81,7 +81,9 @@ class GroupSteps:
             [stint for stint in trail.stints if _was_sent(stint, match, is_aborted=state == "aborted")]
             for trail in trails
         ]
-        is_crowded = progress is not None and progress.is_crowded
+        is_crowded = self._ledger.groups[name].is_given_up or (
+            progress is not None and any(offset in each for each in progress.offsets_of_possible_resets())
+        )
         deliveries = list(self._describe_deliveries(name, answers, is_crowded=is_crowded))
         yield from deliveries
         is_unseen = is_crowded or any(offset < each.known_from for each in trails)

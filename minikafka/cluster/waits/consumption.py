@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from minikafka.cluster.polling import Unfinished
 from minikafka.cluster.waits.conditions import format_truncated_list
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import format_offsets
-lazy from minikafka.cluster.missed.miss_finder import ReadableCache
-lazy from minikafka.cluster.missed.missed_range import MissedRange
+lazy from minikafka.cluster.missed.miss_finder import GroupMisses, ReadableCache
 lazy from minikafka.cluster.waits.group_view import Group, GroupOffset
 lazy from minikafka.cluster.waits.log_progress import RecordFinder
 
@@ -33,7 +32,7 @@ class GroupWork(NamedTuple):
     Args:
         group: has the offsets of all partitions that count.
         starts: the offset from which its consumer still has to commit a partition, if that consumer is known.
-        starts_with_gaps: the same if missed records are allowed. It differs while namesakes leave the start open.
+        shared_client_ids: the partitions in which it might have less to commit if its connections were known.
         held_back: the partitions in which it is going to get a record that a `RecordFinder` does not see.
         unproven: those in a topic that only a consumer reads which has never committed. They count only
             while that consumer is connected, which the value says.
@@ -42,10 +41,10 @@ class GroupWork(NamedTuple):
 
     group: Group
     starts: Mapping[TopicPartition, Offset] = {}
-    starts_with_gaps: Mapping[TopicPartition, Offset] = {}
+    shared_client_ids: Mapping[TopicPartition, str] = {}
     held_back: Container[TopicPartition] = ()
     unproven: Mapping[TopicPartition, bool] = {}
-    find_missed: Callable[[ReadableCache], list[MissedRange]] = lambda cache: []
+    find_missed: Callable[[ReadableCache], GroupMisses | None] = lambda cache: None
 
 
 class Consumption:
@@ -92,8 +91,9 @@ class Consumption:
         if missing := [repr(topic) for topic in self._topics or () if topic not in found]:
             return f"there is no topic {format_truncated_list(missing)}"
         reason = self._describe_unconsumed_partitions(work)
-        if missed := [] if self._allow_missed else work.find_missed(self._readable):
-            return _describe_missed(name, missed, reason)
+        misses = None if self._allow_missed else work.find_missed(self._readable)
+        if misses is not None and (misses.certain or misses.uncertain):
+            return _describe_missed(misses, reason)
         if reason is not None:
             return reason
         # A group that has never read has consumed nothing, even if its topics are empty.
@@ -103,14 +103,13 @@ class Consumption:
 
     def _describe_unconsumed_partitions(self, work: GroupWork) -> str | None:
         self._finder.reset_ranges_and_read_budget()
-        behind, never_committed = [], []
-        starts = work.starts_with_gaps if self._allow_missed else work.starts
+        behind, never_committed = {}, []
         for partition, offset in work.group.offsets.items():
             if offset.lag is None:
-                behind.append(f"{partition} has no running leader")
+                behind[partition] = f"{partition} has no running leader"
                 continue
             # Offsets of transaction markers have no record: a lag alone proves nothing.
-            first = max(offset.committed or 0, starts.get(partition, 0))
+            first = max(offset.committed or 0, work.starts.get(partition, 0))
             has_record = bool(offset.lag) and self._finder.has_unconsumed_record(partition, first)
             if not work.unproven.get(partition, True):
                 continue
@@ -118,13 +117,14 @@ class Consumption:
                 # A consumer that is still connected may be a worker before its first commit.
                 never_committed.append(str(partition))
             elif has_record:
-                behind.append(_describe_lag(partition, offset))
+                behind[partition] = _describe_lag(partition, offset)
             elif partition in work.held_back:
-                behind.append(f"{partition} has a record that is aborted or above the high watermark")
+                behind[partition] = f"{partition} has a record that is aborted or above the high watermark"
             elif has_record is None and not behind:
                 return Unfinished(f"the rest of {partition} is still being read")
         if behind:
-            return f"group {self._name!r} has not committed everything: {format_truncated_list(behind)}"
+            places = format_truncated_list(list(behind.values()))
+            return f"group {self._name!r} has not committed everything: {places}{_describe_namesakes(work, behind)}"
         if never_committed:
             return (
                 f"a consumer of the group {self._name!r} reads {format_truncated_list(never_committed)} without ever "
@@ -133,13 +133,27 @@ class Consumption:
         return None
 
 
-def _describe_missed(name: str, missed: Sequence[MissedRange], unconsumed: str | None) -> str:
+def _describe_namesakes(work: GroupWork, behind: Iterable[TopicPartition]) -> str:
+    """Return a sentence for a wait that might have ended if the group's connections were known."""
+    partition = next((each for each in behind if each in work.shared_client_ids), None)
+    if partition is None:
+        return ""
+    return (
+        f". The cluster cannot tell which records of {partition} the group reads, because several connections with the "
+        f"client id {work.shared_client_ids[partition]!r} may be its own. Give its consumers a client.id of their own"
+    )
+
+
+def _describe_missed(misses: GroupMisses, unconsumed: str | None) -> str:
     """Return the message for the first cause of missed records, with its advice."""
+    name, missed = misses.name, misses.certain
+    rest = "" if unconsumed is None or isinstance(unconsumed, Unfinished) else f". Besides, {unconsumed}"
+    if not missed:
+        return f"{misses.describe_uncertainty()}{rest}"
     first = missed[0]
     alike = [each for each in missed if each.reason == first.reason]
     places = [f"{each.topic}-{each.partition} ({format_offsets(each.start_offset, each.end_offset)})" for each in alike]
     others = "" if len(alike) == len(missed) else f" For its other gaps, call missed_records({name!r})."
-    rest = "" if unconsumed is None or isinstance(unconsumed, Unfinished) else f". Besides, {unconsumed}"
     return (
         f"group {name!r} has missed the records in {format_truncated_list(places)}: {first.cause}.{others} "
         f"{_ADVICE[first.reason]}. If your test expects this gap, pass allow_missed=True{rest}"

@@ -19,6 +19,7 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
     Args:
         bytes_max: limits what is read of the logs to tell records from markers.
     """
+    brokers.clients.guard.require_intact()
     known = brokers.clients.ledger.groups.get(name)
     try:
         group = read_group(LocalGroups(brokers.logs), name, offsets=False)
@@ -30,7 +31,7 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
             topics = {key.topic for key in offsets}
             # A consumer with `assign()` can seek in one partition, and ask for its offsets only in the others.
             for each in () if known is None or group.protocol_type else known.progress.values():
-                if (each.claim or each.is_crowded) and each.partition.topic in topics:
+                if (each.claim or (known and known.is_given_up)) and each.partition.topic in topics:
                     offsets.setdefault(each.partition, None)
             return MissFinder(brokers, name, offsets, bytes_max).misses()
         has_coordinator = True
@@ -42,10 +43,13 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
         for each in ([] if known is None else known.progress.values())
         if each.committed is not None
         or each.claim
-        or each.is_crowded
-        or (known and each.partition.topic in known.subscriptions)
+        or (known and (known.is_given_up or each.partition.topic in known.subscriptions))
     }
-    if not offsets and (known is None or not known.members) and name not in brokers.clients.ledger.forgotten:
+    if (
+        not offsets
+        and (known is None or not (known.members or known.is_given_up))
+        and name not in brokers.clients.ledger.forgotten
+    ):
         return GroupMisses(name, is_known=False)
     if not brokers.nodes:
         return GroupMisses(name, offline=sorted(offsets))

@@ -5,6 +5,7 @@ The partitions come from subscriptions and offset requests, and the positions fr
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
+from typing import NamedTuple
 
 from minikafka.broker.clients.connections import Consumer
 from minikafka.broker.clients.group_history import GroupHistory
@@ -22,6 +23,20 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
 
 _SEARCH_BYTES = 64 << 10
+
+
+class _GroupReading(NamedTuple):
+    """How a group reads one partition.
+
+    Args:
+        start: the offset from which its consumer still has to commit; None if that consumer is unknown.
+        gets_aborted: True if it may read with read_uncommitted.
+        shared_client_id: set if the other two depend on which connections with this id are its own.
+    """
+
+    start: Offset | None = None
+    gets_aborted: bool = False
+    shared_client_id: str | None = None
 
 
 class GroupWorkReader:
@@ -52,31 +67,36 @@ class GroupWorkReader:
         unproven = {} if topics else self._partitions_of_other_readers()
         offsets = {key: offset.committed for key, offset in group.offsets.items() if key not in unproven}
         finder = MissFinder(self._brokers, group.name, offsets, REPORT_BYTES_MAX)
-        starts, starts_with_gaps, held_back = {}, {}, set()
+        starts, held_back, namesakes = {}, set(), {}
         for partition, offset in group.offsets.items():
             if offset.lag is None:
                 continue
             (log,) = self._brokers.logs.of_partitions(partition.topic, [partition.partition])
             if log is None or log.log is None or (offset.committed or -1) >= log.log.log_end_offset:
                 continue
-            first = max(log.start, offset.committed or 0)
             progress = finder.progress_in(partition)
-            possible = [] if progress is None else self._ledger.trails_of(progress)
-            if progress is not None and (trails := self._positioned(progress, possible)):
-                # While namesakes leave the start open, the wait is over if that holds for any of them.
-                starts_with_gaps[partition] = max(each.next_unconfirmed for each in trails)
-                if passing := self._positioned(progress, finder.trails_for_wait(progress)):
-                    starts[partition] = max(each.next_unconfirmed for each in passing)
-                    first = max(first, starts[partition])
-                possible = trails
-            if progress is not None and (start := self._start_without_trail(progress, starts)) is not None:
-                starts[partition] = starts_with_gaps[partition] = start
-                first = max(first, start)
-            readers = [each.reading.connection for each in possible if each.reading]
-            reads_aborted = bool(readers) and not any(each.is_read_committed for each in readers)
-            if _has_record_outside_view(log, first, reads_aborted=reads_aborted):
+            reading = _GroupReading() if progress is None else self._reading_of(progress)
+            if reading.start is not None:
+                starts[partition] = reading.start
+            if reading.shared_client_id is not None:
+                namesakes[partition] = reading.shared_client_id
+            first = max(log.start, offset.committed or 0, reading.start or 0)
+            if _has_record_outside_view(log, first, reads_aborted=reading.gets_aborted):
                 held_back.add(partition)
-        return GroupWork(group, starts, starts_with_gaps, held_back, unproven, finder.ranges_that_fail_a_wait)
+        return GroupWork(group, starts, namesakes, held_back, unproven, finder.misses_that_fail_a_wait)
+
+    def _reading_of(self, progress: GroupProgress) -> _GroupReading:
+        """Return the most that the group has to commit under any matching of connections."""
+        trails = self._ledger.trails_of(progress)
+        positioned = self._positioned(progress, trails)
+        starts = {each.next_unconfirmed if each in positioned else None for each in trails}
+        isolations = {each.reading.connection.is_read_committed for each in positioned or trails if each.reading}
+        start = self._start_of_successor(progress)
+        if start is None and None not in starts:
+            start = min(each.next_unconfirmed for each in trails)
+        is_open = len(starts) > 1 or len(isolations) > 1
+        client_id = next((each.consumer.client_id for each in trails if each.consumer and is_open), None)
+        return _GroupReading(start, False in isolations, client_id)
 
     def _positioned(self, progress: GroupProgress, trails: list[Trail]) -> list[Trail]:
         """Return those trails whose consumer is not about to choose a position."""
@@ -86,12 +106,6 @@ class GroupWorkReader:
         is_choosing = asked is not None and not asked.takers and asked.consumer.connection.is_open
         since_ms = max(self._history.changed_ms, asked.at_ms if asked and is_choosing else -1)
         return [each for each in trails if each.has_position and each.fetched_ms >= since_ms]
-
-    def _start_without_trail(self, progress: GroupProgress, starts: Mapping[TopicPartition, Offset]) -> Offset | None:
-        """Return where a consumer whose connection is unknown may have begun."""
-        if progress.crowd_start is not None and progress.committed is None:
-            return max(progress.crowd_start, starts.get(progress.partition, 0))
-        return self._start_of_successor(progress)
 
     def _start_of_successor(self, progress: GroupProgress) -> Offset | None:
         """Return where a consumer that chooses its own offsets may have begun again after a restart.
@@ -140,7 +154,7 @@ class GroupWorkReader:
     def _asked_partitions(self, consumer: Consumer) -> Iterator[TopicPartition]:
         """Yield the partitions whose offsets a consumer has asked for. A tool neither commits nor fetches then."""
         may_read_all = consumer.first_commit_ms is not None or consumer.is_lost_in_crowd
-        return (key for key in consumer.asked_ms if may_read_all or consumer.readings_of(key))
+        return (key for key in consumer.asked_ms if may_read_all or any(consumer.readings_of(key)))
 
     def _fetched_partitions(self, consumer: Consumer) -> Iterator[TopicPartition]:
         """Yield what a consumer that chooses its own offsets has fetched, in the topics of the group's commits."""
@@ -148,7 +162,7 @@ class GroupWorkReader:
         for name in dict.fromkeys(key.topic for key in self._committed if key.topic in topics):
             for number in range(len(topics[name].partitions) if consumer.first_commit_ms is not None else 0):
                 unowned = (each.connection for each in self._ledger.unowned_readings(topics[name].topic_id, number))
-                if consumer.readings_of(partition := TopicPartition(name, number)) or any(
+                if any(consumer.readings_of(partition := TopicPartition(name, number))) or any(
                     each.client_id == consumer.client_id and each.closed_ms >= (consumer.first_commit_ms or 0)
                     for each in unowned
                 ):

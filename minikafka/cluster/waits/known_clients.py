@@ -60,6 +60,7 @@ class KnownClients:
     """
 
     def __init__(self, brokers: Brokers) -> None:
+        brokers.clients.guard.require_intact()
         self.history = brokers.clients
         self._brokers = brokers
         self._view = brokers.view

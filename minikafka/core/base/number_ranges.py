@@ -48,6 +48,12 @@ class NumberRanges:
     def __iter__(self) -> Iterator[range]:
         return map(range, self._starts, self._ends, strict=True)
 
+    def copy(self) -> NumberRanges:
+        """Return an equal set."""
+        copy = NumberRanges.__new__(NumberRanges)
+        copy._starts, copy._ends, copy._count = self._starts[:], self._ends[:], self._count  # noqa: SLF001 - of this class
+        return copy
+
     @property
     def end(self) -> int:
         """The greatest number plus one; 0 for the empty set."""
