@@ -203,6 +203,23 @@ def pytester(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.fixture(autouse=True)
+def history_errors() -> Iterator[list[logging.LogRecord]]:
+    """Fail a test in which the history of clients has logged an error, because no client notices that."""
+    records: list[logging.LogRecord] = []
+    logger = logging.getLogger("minikafka.broker.clients.guard")
+
+    def keep(record: logging.LogRecord) -> bool:
+        records.append(record)
+        return True
+
+    logger.addFilter(keep)
+    yield records
+    logger.removeFilter(keep)
+    if records:
+        raise AssertionError(records[0].getMessage()) from records[0].exc_info[1]
+
+
+@pytest.fixture(autouse=True)
 def _excused_garbage_stays_with_its_test(request: pytest.FixtureRequest) -> Iterator[None]:
     """Collect garbage while a test's own filter for warnings applies. Later, it would fail another test."""
     yield

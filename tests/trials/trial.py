@@ -18,6 +18,7 @@ from unittest.mock import patch
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.replicas import log_cleaner
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.config.keys import ConfigInput
@@ -551,6 +552,7 @@ class Trial:
             """Accept the losses that a profile permits. A violation gets this function's name."""
             return find_forbidden_loss(simulation)
 
+        brokers_of(self._simulation.cluster).clients.guard.require_intact()
         self._simulation.check(no_acked_lost, offsets_monotonic)
         self._check_client_history_for_anomalies()
         if upkeep is not None:

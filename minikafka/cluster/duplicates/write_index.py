@@ -40,6 +40,7 @@ class WriteIndex:
     """
 
     def __init__(self, ledger: WriteLedger, topic: str, logs: Mapping[int, PartitionLog]) -> None:
+        ledger.guard.require_intact()
         self._ledger = ledger
         self._topic = topic
         self._logs = logs

@@ -163,7 +163,7 @@ class RepeatedDeliveries:
         committed = group.committed
         for progress, trails, log in self.partitions[group.name]:
             partition = progress.partition
-            record = None if progress.is_crowded else _find_next_record(committed.get(partition), trails[0], log)
+            record = _find_next_record(committed.get(partition), trails[0], log)
             if record is None or any(each.partition == partition and record[0] in each.records for each in timed_out):
                 continue
             times = min(_count_deliveries(trail, record) for trail in trails)

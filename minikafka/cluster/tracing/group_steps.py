@@ -37,6 +37,7 @@ class GroupSteps:
 
     def __init__(self, brokers: Brokers) -> None:
         self._brokers = brokers
+        brokers.clients.guard.require_intact()
         self._ledger = brokers.clients.ledger
         self._facts: dict[str, _Facts] = {}
 
@@ -81,12 +82,11 @@ class GroupSteps:
             [stint for stint in trail.stints if _was_sent(stint, match, is_aborted=state == "aborted")]
             for trail in trails
         ]
-        is_crowded = self._ledger.groups[name].is_given_up or (
-            progress is not None and any(offset in each for each in progress.offsets_of_possible_resets())
-        )
-        deliveries = list(self._describe_deliveries(name, answers, is_crowded=is_crowded))
+        is_given_up = self._ledger.groups[name].is_given_up
+        may_be_reset = progress is not None and any(offset in each for each in progress.offsets_of_possible_resets())
+        deliveries = list(self._describe_deliveries(name, answers, is_doubtful=is_given_up or may_be_reset))
         yield from deliveries
-        is_unseen = is_crowded or any(offset < each.known_from for each in trails)
+        is_unseen = is_given_up or any(offset < each.known_from for each in trails)
         if is_unseen and not deliveries:
             yield t"the cluster has no history of what it has sent to group {name} at this offset"
         if match.loss is not None and offset < match.loss[1].commits.get(name, 0):
@@ -124,7 +124,7 @@ class GroupSteps:
         return self._facts[name]
 
     def _describe_deliveries(
-        self, name: str, answers: Sequence[Sequence[Stint]], *, is_crowded: bool
+        self, name: str, answers: Sequence[Sequence[Stint]], *, is_doubtful: bool
     ) -> Iterator[Template]:
         """Describe the stints of all possible trails. One is certain if each trail has it."""
         stints = max(answers, key=len, default=())
@@ -134,7 +134,7 @@ class GroupSteps:
         for index, (stint, following) in enumerate(zip(stints, [*stints[1:], None], strict=False)):
             receiver = _receiver_of(stint)
             times = sum(_receiver_of(each) == receiver for each in stints[: index + 1])
-            is_sure = not is_crowded and all(
+            is_sure = not is_doubtful and all(
                 sum(_receiver_of(each) == receiver for each in own) >= times for own in answers
             )
             step = (

@@ -86,6 +86,7 @@ async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
     uncertain: list[dict[str, Any]] = []
     doubts = []
     offline: set[TopicPartition] = set()
+    brokers.clients.guard.require_intact()
     for name in sorted(brokers.clients.ledger.groups) if wanted is None else [wanted]:
         misses = find_misses(brokers, name)
         totals += _describe_totals(name, misses.certain, "has missed", with_ranges=wanted is not None)

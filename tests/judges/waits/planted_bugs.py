@@ -26,8 +26,8 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
     "start-is-one-too-high": (
         GroupWorkReader,
         "work",
-        "max(first, starts[partition])",
-        "starts[partition] = starts[partition] + 1",
+        "starts[partition] = reading.start",
+        "starts[partition] = reading.start + 1",
     ),
     "last-record-is-ignored": (RecordFinder, "has_unconsumed_record", "last_record >= offset", "last_record > offset"),
     "member-count-is-ignored": (observed_cluster, "describe_unstable_group", "len(group.members) == members", "True"),

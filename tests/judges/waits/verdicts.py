@@ -18,6 +18,7 @@ EXCEPTIONS = {
     "moves after fetching": "aiokafka fetches while a slow listener runs, which then seeks or pauses.",
     "namesake": "Another consumer of the topic has the client id of the service, and one of them has joined no group.",
     "seeking namesake": "The service seeks at its start, so it asks for no offset, while a namesake's group starts.",
+    "refused": "The answer depends on which of two namesakes' connections is the service's, and the wait says so.",
     "undiscovered topic": "A member of a classic group has not yet noticed a new topic that matches its pattern.",
     "not begun": "A process has not begun to read, so its partitions, isolation level and rebalance are unknown.",
     "own offsets": "With assign() and a seek, only a commit under its client id ties a process to a group's topic.",
@@ -430,12 +431,7 @@ class _Consumed(_Rules):
         topic = record.partition[0]
         if self.has_late_namesake_without_group(topic) or (record.how == "aborted" and self.has_namesake(topic)):
             return "namesake"
-        has_committed = not (self.call.committed or {}).items() <= self.plan.old_commits.items()
-        # If both consumers read the same committed records, no commit shows whose connection gets the aborted ones.
-        other = self.plan.bystander
-        is_hidden = record.how == "aborted" and other is not None and other.isolation == "read_committed"
-        is_open = is_hidden or not has_committed
-        return "seeking namesake" if is_open and self.seeks_beside_a_starting_namesake(topic) else ""
+        return ""
 
     def _is_untied(self, topic: str) -> bool:
         """Return True if no request of some process has shown that it reads this topic for the group."""
@@ -449,6 +445,10 @@ class _Consumed(_Rules):
         )
 
     def _excuse_for_needless(self, left: list[Written]) -> str:
+        other = self.plan.bystander
+        has_shared_id = other is not None and other.client_id in {member.client_id for member in self.plan.members}
+        if has_shared_id and self.call.outcome == "timed out" and "client.id of their own" in self.call.message:
+            return "refused"
         if self.service.selection == "assign" and not self.call.committed:
             return "no group"
         left = [record for record in left if record.partition[0] != OUTPUT]

@@ -1,4 +1,4 @@
-"""Consumers with one client id are told apart, and an answer that stays open fails no correct test."""
+"""Consumers with one client id are told apart. If an answer depends on a guess, the call fails and names client.id."""
 
 import asyncio
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -7,15 +7,13 @@ import pytest
 from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener, TopicPartition
 
 from minikafka import FaultRule, sim
-from minikafka.broker.clients.ownership import NAMESAKES_MAX
-from minikafka.cluster.internals import brokers_of
 
 CONFIG = {"offsets.topic.num.partitions": 1, "group.min.session.timeout.ms": 1_000}
 FIRST = TopicPartition("orders", 0)
 simulated = sim.test(seeds=2, brokers=1, topics={"orders": 1}, config=CONFIG)
 
 
-def consumer(s, group, reset, *, assigns=False, is_paused=False, **settings):
+def consumer(s, group, reset, *, assigns=False, is_paused=False, seeks_to=None, **settings):
     settings |= {"group_id": group, "auto_offset_reset": reset, "enable_auto_commit": False}
     client = AIOKafkaConsumer(bootstrap_servers=s.bootstrap_servers, **settings)
 
@@ -23,8 +21,10 @@ def consumer(s, group, reset, *, assigns=False, is_paused=False, **settings):
         def on_partitions_revoked(self, revoked):
             pass
 
-        def on_partitions_assigned(self, assigned):
+        async def on_partitions_assigned(self, assigned):
             client.pause(*assigned if is_paused else ())
+            if seeks_to is not None:
+                await getattr(client, f"seek_to_{seeks_to}")(*assigned)
 
     client.assign([FIRST]) if assigns else client.subscribe(["orders"], listener=Listener())
     return client
@@ -61,30 +61,62 @@ async def test_groups_that_start_together_get_their_own_answers_also_after_a_new
         await s.cluster.wait_consumed("alerts", 0)
 
 
-@sim.test(seeds=1, brokers=1, topics={"orders": 1}, config=CONFIG, random_faults=False)
-async def test_missed_records_raises_but_waits_return_if_over_100_groups_with_one_client_id_start_at_once(s):
-    await s.cluster.produce("orders", ["old"] * 3)
-    s.cluster.faults.add(FaultRule("ListOffsets", delay=3))  # all have asked before the first one fetches
-    groups = {f"group-{n}": "latest" if n % 2 else "earliest" for n in range(NAMESAKES_MAX + 1)}
-    async with together(*(consumer(s, *each) for each in groups.items())) as (first, second, *_):
-        await s.cluster.wait_for_group("group-1")
-        await s.sleep(3)
-        await s.cluster.wait_consumed("group-1", 0)
-        await s.cluster.produce("orders", "new")
+@sim.test(seeds=4, brokers=1, topics={"orders": 1}, config=CONFIG, random_faults=False)
+async def test_wait_for_a_group_that_seeks_back_does_not_take_the_start_of_a_namesake(s):
+    await s.cluster.produce("orders", ["old"] * 2)
+    async with together(consumer(s, "alerts", "latest"), consumer(s, "cache", "latest", seeks_to="beginning")) as both:
+        await s.cluster.wait_for_group("cache")
         with pytest.raises(TimeoutError, match="has not committed everything"):
-            await s.cluster.wait_consumed("group-1", 1)
-        for service in (first, first, first, first, second):
-            await consume(service)
-        for group in ("group-0", "group-1"):
-            await s.cluster.wait_consumed(group, 0)
-            with pytest.raises(RuntimeError, match=r"client id 'aiokafka.*client\.id of their own"):
-                missed(s, group)
-        assert not any(each.owners for each in brokers_of(s.cluster).clients.open_connections())
-        assert "has not fetched" not in str(s.cluster.summary())
-    async with consumer(s, "group-0", "earliest", client_id="archive"):
-        await s.cluster.wait_for_group("group-0")
-        with pytest.raises(RuntimeError, match=r"client id 'aiokafka[^']*' may be its own"):
-            missed(s, "group-0")
+            await s.cluster.wait_consumed("cache", 3, allow_missed=True)
+        for _ in range(2):
+            await consume(both[1])
+        await s.cluster.wait_consumed("cache", 0)
+        assert missed(s, "cache") == []
+
+
+@simulated
+async def test_wait_names_the_client_id_if_only_one_matching_would_end_it(s):
+    await s.cluster.produce("orders", ["old"] * 2)
+    s.cluster.faults.add(FaultRule("ListOffsets", delay=3))  # both have asked before either fetches
+    async with together(consumer(s, "archive", "earliest"), consumer(s, "alerts", "latest")):
+        await s.sleep(7)
+        for group in ("archive", "alerts"):
+            with pytest.raises(TimeoutError, match=r"client id 'aiokafka.*client\.id of their own"):
+                await s.cluster.wait_consumed(group, 1, allow_missed=True)
+
+
+async def read_and_commit_by_hand(s, reader, committer):
+    reader.seek(FIRST, 0)
+    for _ in range(2):
+        await reader.getone()
+    await committer.commit({FIRST: 2})
+
+
+@simulated
+async def test_reader_that_outlives_a_tool_leaves_the_reset_open(s):
+    await s.cluster.produce("orders", ["tea", "milk"])
+    async with consumer(s, None, "earliest", assigns=True) as reader:
+        async with consumer(s, "billing", "earliest", assigns=True) as tool:
+            tool.seek(FIRST, 2)
+            tool.pause(FIRST)
+            await read_and_commit_by_hand(s, reader, tool)
+        await s.sleep(2)
+        assert "may have been sent to group billing" in s.cluster.trace("tea")
+    await s.sleep(2)
+    with pytest.raises(RuntimeError, match=r"orders-0 \(offsets 0 to 1\).*client\.id"):
+        missed(s, "billing")
+    await s.cluster.wait_consumed("billing", 0)  # a reset is deliberate, so the wait is over in both cases
+
+
+@simulated
+async def test_consumer_that_assigns_seeks_and_commits_gets_its_answer_also_after_it_has_left(s):
+    await s.cluster.produce("orders", ["tea", "milk"])
+    async with consumer(s, "billing", "earliest", assigns=True) as service:
+        await read_and_commit_by_hand(s, service, service)
+        assert missed(s, "billing") == []
+    await s.sleep(2)
+    assert missed(s, "billing") == []
+    assert "may have" not in s.cluster.trace("tea")
 
 
 async def seconds_until_ready_beside_a_silent_group(s, **settings):
@@ -102,12 +134,19 @@ async def seconds_until_ready_beside_a_silent_group(s, **settings):
 
 
 @simulated
-async def test_silent_namesake_delays_a_start_by_two_seconds_and_fails_no_wait(s):
+async def test_silent_namesake_delays_a_start_by_half_a_second_and_fails_no_wait(s):
+    assert 0.4 < await seconds_until_ready_beside_a_silent_group(s) < 0.8
+
+
+@simulated
+async def test_namesake_that_awaits_a_response_delays_a_start_by_two_seconds(s):
+    s.cluster.faults.add(FaultRule("ListOffsets", delay=3, times=1))
     assert 1.8 < await seconds_until_ready_beside_a_silent_group(s) < 2.2
 
 
 @simulated
 async def test_delay_lets_no_session_expire(s):
+    s.cluster.faults.add(FaultRule("ListOffsets", delay=3, times=1))
     assert await seconds_until_ready_beside_a_silent_group(s, session_timeout_ms=1_000, heartbeat_interval_ms=300) < 1
 
 
@@ -126,7 +165,9 @@ async def test_commit_settles_what_two_starts_with_assign_leave_open(s):
         await alerts.commit({FIRST: 3})
         with pytest.raises(RuntimeError, match=r"orders-0 \(offsets 0 to 2\).*'aiokafka-.*client\.id"):
             s.missed_records("alerts")
-        await s.cluster.wait_consumed("alerts", 0)
+        with pytest.raises(TimeoutError, match=r"cannot tell whether group 'alerts' got.*client\.id"):
+            await s.cluster.wait_consumed("alerts", 1)
+        await s.cluster.wait_consumed("alerts", 0, allow_missed=True)
         await consume(archive)
         assert (missed(s, "archive"), missed(s, "alerts")) == ([], [(0, 3, "latest", False)])
 

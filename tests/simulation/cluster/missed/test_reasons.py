@@ -171,12 +171,14 @@ async def commit_two_of_five_in_a_new_topic(s, service):
 
 
 @simulated
-async def test_commit_that_may_belong_to_a_deleted_topic_is_uncertain_and_fails_no_wait(s):
+async def test_commit_that_may_belong_to_a_deleted_topic_is_uncertain_and_ends_no_wait(s):
     async with consumer(s, auto_offset_reset="earliest") as service:
         await commit_two_of_five_in_a_new_topic(s, service)
     async with consumer(s, "orders") as successor:
         await consume(successor, 3)
-    await s.cluster.wait_consumed("billing", 0)
+    with pytest.raises(TimeoutError, match=r"cannot tell whether group 'billing' got orders-0.*deleted topic"):
+        await s.cluster.wait_consumed("billing", 1)
+    await s.cluster.wait_consumed("billing", 0, allow_missed=True)
     with pytest.raises(RuntimeError, match=r"got orders-0 \(offsets 0 (to|and) 1\).*deleted topic"):
         missed(s)
 

@@ -28,7 +28,7 @@ def read(offsets, *, commits):
     for number, offset in enumerate(offsets):
         reader.on_fetch({ORDERS: None}, 1)
         reading = FetchFollower(ledger).on_fetch(reader, ORDERS, offset, REPLICA)
-        FetchFollower(ledger).on_sent(reading, [SimpleNamespace(leader_epoch=0, next_offset=offset + 100)])
+        FetchFollower(ledger).on_sent(reading, [SimpleNamespace(leader_epoch=0, next_offset=offset + 100)], 0)
         if commits:
             commit = Commit(ORDERS, offset + 100, coordinator, member, True, None, "billing", "member")
             CommitFollower(ledger, {}.get).on_commit(ledger.group("billing"), TOPIC, commit, 1)
