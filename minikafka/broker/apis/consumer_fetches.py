@@ -46,17 +46,17 @@ def record_fetch(
     # Equal to `unadvanced_monotonic_ms` at the arrival of the request, without reading the clock again.
     now_ms = context.received_ms - replicas.clock.advanced_by_ms
     reader.on_fetch(partitions, now_ms, is_read_committed=request.isolation_level == READ_COMMITTED)
-    readings, has_new_run = reader.readings, False
+    fetchers, has_new_run = reader.fetchers, False
     for key, target in targets.items():
-        reading = readings.get(key)
-        is_new_run = reading is None or reading.end != target.fetch_offset
+        fetcher = fetchers.get(key)
+        is_new_run = fetcher is None or fetcher.end != target.fetch_offset
         if is_new_run and (replica := _readable_replica(replicas, target)) is not None:
             clients.fetches.on_fetch(reader, key, target.fetch_offset, replica)
             has_new_run = True
     for each in () if idle is None else idle.entered:
         key, offset = (each.topic, each.request.index), each.request.fetch_offset
-        reading = readings.get(key)
-        if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
+        fetcher = fetchers.get(key)
+        if fetcher is None or fetcher.end != offset or fetcher.topic_id is not each.partition.topic_id:
             clients.fetches.on_fetch(reader, key, offset, each.partition)
             has_new_run = True
     if has_new_run:
@@ -111,8 +111,8 @@ def record_delivery(
 def _has_outlasted_member(reader: ClientConnection) -> bool:
     """Return True if the member of a connection has left its group while the fetch was waiting."""
     for consumer in reader.owners.values():
-        tenure = consumer.tenure
-        if not consumer.has_left_group or tenure is None or tenure.departed_ms < reader.last_fetch_ms:
+        lifetime = consumer.lifetime
+        if not consumer.has_left_group or lifetime is None or lifetime.departed_ms < reader.last_fetch_ms:
             return False
     return bool(reader.owners) and not reader.may_have_no_group
 
@@ -128,16 +128,16 @@ def _note_delivery(
     records_end = reader.on_delivery(key, batches, replicas.clock.unadvanced_monotonic_ms())
     if replica is None:
         return
-    reading = reader.readings.get(key)
-    if reading is None or reading.end != offset or reading.topic_id is not replica.topic_id:
-        reading = replicas.clients.fetches.on_fetch(reader, key, offset, replica)
+    fetcher = reader.fetchers.get(key)
+    if fetcher is None or fetcher.end != offset or fetcher.topic_id is not replica.topic_id:
+        fetcher = replicas.clients.fetches.on_fetch(reader, key, offset, replica)
         replicas.clients.fetches.wake_held_members()
-        if reading is None:
+        if fetcher is None:
             return
-    if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:
-        reading.advance(batches[-1].last_offset + 1, reading.epoch, records_end)
+    if batches[0].leader_epoch == batches[-1].leader_epoch == fetcher.epoch:
+        fetcher.advance(batches[-1].last_offset + 1, fetcher.epoch, records_end)
     else:
-        replicas.clients.fetches.on_sent(reading, batches, records_end)
+        replicas.clients.fetches.on_sent(fetcher, batches, records_end)
 
 
 def record_unless_replaced(

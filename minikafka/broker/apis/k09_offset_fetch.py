@@ -112,8 +112,8 @@ async def _fetch_group_offsets(
         coordinator = context.broker.groups.runner_for(group_id)
         if connection is not None and topics is not None:
             key = group_id, member[0] or ""
-            if claims := broker.clients.on_asking(connection, key, _partitions_in(topics, context)):
-                await wait_for_namesakes(context, claims, coordinator.coordinator)
+            if expected_fetches := broker.clients.on_asking(connection, key, _partitions_in(topics, context)):
+                await wait_for_namesakes(context, expected_fetches, coordinator.coordinator)
             coordinator = context.broker.groups.runner_for(group_id)  # it may have moved meanwhile
         if require_stable:
             offsets = await wait_for(coordinator.read_after_pending_writes(read_offsets))

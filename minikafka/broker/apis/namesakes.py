@@ -6,37 +6,43 @@ This is the only place where a broker reads the history of clients back.
 
 from collections.abc import Sequence
 
-from minikafka.broker.clients.claim_table import HOLD_MS
-from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import Consumer, MemberKey
+from minikafka.broker.clients.expected_fetch import ExpectedFetch
+from minikafka.broker.clients.expected_fetch_table import HOLD_MS
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 
 
 # DIVERGENCE(namesakes-start-in-turn): Kafka responds at once, although it may be as late as this.
-async def wait_for_namesakes(context: RequestContext, claims: Sequence[Claim], coordinator: GroupCoordinator) -> None:
+async def wait_for_namesakes(
+    context: RequestContext, expected_fetches: Sequence[ExpectedFetch], coordinator: GroupCoordinator
+) -> None:
     """Wait while a member of another group with this client id is about to fetch one of the same partitions."""
     broker = context.broker
     clients, clock = broker.clients, broker.clock
-    leaders = {each.partition: state.leader for each in claims if (state := broker.image.partition(each.partition))}
+    leaders = {
+        each.partition: state.leader for each in expected_fetches if (state := broker.image.partition(each.partition))
+    }
 
     def hold_ms() -> int:
-        return clients.hold_for_namesake(claims, leaders) or 0
+        return clients.hold_for_namesake(expected_fetches, leaders) or 0
 
     if not hold_ms():
         return
-    deadline_ms = clock.monotonic_ms() + _longest_hold_ms(claims[0].consumer, coordinator, clock.monotonic_ms())
-    clients.set_held(claims, is_held=True)
+    deadline_ms = clock.monotonic_ms() + _longest_hold_ms(
+        expected_fetches[0].consumer, coordinator, clock.monotonic_ms()
+    )
+    clients.set_held(expected_fetches, is_held=True)
     try:
         # Several may wake at once, and the first of them then holds the others.
         while (left_ms := min(hold_ms(), deadline_ms - clock.monotonic_ms())) > 0:
             until_ms = clock.monotonic_ms() + left_ms
             await wait_for(
-                broker.purgatory.wait_until(lambda: not hold_ms(), [clients.ledger.claims.changed], until_ms)
+                broker.purgatory.wait_until(lambda: not hold_ms(), [clients.ledger.expected_fetches.changed], until_ms)
             )
     finally:
-        clients.set_held(claims, is_held=False)
+        clients.set_held(expected_fetches, is_held=False)
 
 
 def expected_hold_ms(context: RequestContext, key: MemberKey, coordinator: GroupCoordinator) -> int:

@@ -3,9 +3,9 @@
 The brokers of a cluster share one `ClientHistory`, and give it each fact once. It answers two questions:
 
 - Whose connection is this? A Fetch names no group, so `ownership.py` decides that, and nothing else does.
-  It collects the connections that may fill each consumer's seat, and matches them again after each new fact.
+  It collects the connections that may fill each consumer's slot, and matches them again after each new fact.
 - What has a group confirmed? A record is consumed if it was sent to the group, and a commit has then passed it.
-  While the first question is open, `group_progress.py` follows each possible answer in a trail of its own.
+  While the first question is open, `group_progress.py` follows each possible answer in a hypothesis of its own.
 
 The only decision of a broker that depends on the history is the short wait in OffsetFetch. Design notes 0037 and 0041
 explain the rules.

@@ -13,7 +13,7 @@ from minikafka.broker.net.connection import Connection
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicId, TopicPartition
 from minikafka.core.records.batch import Batch
-lazy from minikafka.broker.clients.handovers import Tenure
+lazy from minikafka.broker.clients.handovers import MemberLifetime
 
 NO_POSITION = -1
 """Takes the place of a fetch's time if the broker has refused its offset or its topic."""
@@ -91,12 +91,12 @@ class Membership(Struct):
     Attributes:
         was_accepted: False if the coordinator is not known to have admitted the member.
         leave_reason: None if it has not left; empty if it gave no reason (KIP-800).
-        tenure: the one that its leave has ended.
+        lifetime: the one that its leave has ended.
     """
 
     was_accepted: bool = False
     leave_reason: str | None = None
-    tenure: Tenure | None = None
+    lifetime: MemberLifetime | None = None
 
     def on_accepted(self, *, is_join: bool) -> None:
         """Note that the coordinator has accepted a request of the member."""
@@ -104,9 +104,9 @@ class Membership(Struct):
         if is_join:
             self.leave_reason = None
 
-    def on_left(self, reason: str, tenure: Tenure | None) -> None:
-        """Note that the member has left, and the tenure that this has ended, if any."""
-        self.leave_reason, self.tenure = reason, tenure or self.tenure
+    def on_left(self, reason: str, lifetime: MemberLifetime | None) -> None:
+        """Note that the member has left, and the lifetime that this has ended, if any."""
+        self.leave_reason, self.lifetime = reason, lifetime or self.lifetime
 
 
 class Consumer(Struct, eq=False):
@@ -115,15 +115,15 @@ class Consumer(Struct, eq=False):
     Attributes:
         connection: its latest connection to the coordinator.
         member_id: empty if it has never joined.
-        tenure: its present or last membership.
-        is_assigned: True if its claims are those of its assignment.
-        is_lost_in_crowd: True if it has had too many namesakes at once, so that its later connections are unknown.
+        lifetime: its present or last membership.
+        is_assigned: True if its expected fetches are those of its assignment.
+        is_given_up: True if it has had too many namesakes at once, so that its later connections are unknown.
         asked_ms: when it first asked for the committed offset of each partition.
         first_commit_ms: None if it has not tried to commit.
         commits: the offsets that it has committed outside transactions.
         refused_commits: the offsets that it has tried to commit while their topic did not exist.
         readers: the connections that fetch for it, or may do so.
-        seats: those of its open connections, and the latest others.
+        slots: those of its open connections, and the latest others.
     """
 
     group: str
@@ -131,16 +131,16 @@ class Consumer(Struct, eq=False):
     first_seen_ms: int
     last_seen_ms: int = 0
     member_id: str = ""
-    tenure: Tenure | None = None
+    lifetime: MemberLifetime | None = None
     has_left_group: bool = False
     is_assigned: bool = False
-    is_lost_in_crowd: bool = False
+    is_given_up: bool = False
     asked_ms: dict[TopicPartition, int] = {}
     first_commit_ms: int | None = None
     commits: dict[TopicPartition, Offset] = {}
     refused_commits: dict[TopicPartition, Offset] = {}
     readers: dict[ClientConnection, None] = {}
-    seats: dict[Seat, None] = {}
+    slots: dict[ConnectionSlot, None] = {}
 
     @property
     def client_id(self) -> str:
@@ -155,7 +155,7 @@ class Consumer(Struct, eq=False):
     @property
     def is_connected(self) -> bool:
         """True if any of its connections is open."""
-        return self.connection.is_open or any(each.is_open for each in self.readers if each.consumer is self)
+        return self.connection.is_open or any(reader.is_open for reader in self.readers if reader.consumer is self)
 
     @property
     def is_gone(self) -> bool:
@@ -165,27 +165,27 @@ class Consumer(Struct, eq=False):
     @property
     def may_have_left(self) -> bool:
         """True if it has no coordinator, and a client has since closed a connection that may be its own."""
-        closed = (each.closed_ms for each in reversed(self.readers) if each.has_left)
+        closed = (reader.closed_ms for reader in reversed(self.readers) if reader.has_left)
         return not self.connection.is_open and any(self.last_seen_ms <= each for each in closed)
 
     @property
     def latest_readers(self) -> Iterable[ClientConnection]:
         """The connections of which one is its newest."""
-        return next((each.occupants for each in reversed(self.seats) if each.occupants), ())
+        return next((slot.matches for slot in reversed(self.slots) if slot.matches), ())
 
-    def has_confirmed_rival_of(self, reading: Reading) -> bool:
+    def has_confirmed_rival_of(self, fetcher: PartitionFetcher) -> bool:
         """Return True if another connection to the same broker is known to be its own."""
-        seats = (each for each in self.seats if each.is_confirmed and reading.connection not in each.candidates)
+        slots = (slot for slot in self.slots if slot.is_confirmed and fetcher.connection not in slot.candidates)
         return any(
-            each.broker == reading.connection.broker
-            and each.serves(reading.partition)
-            and all(own.is_open for own in each.occupants)
-            for each in seats
+            slot.broker == fetcher.connection.broker
+            and slot.serves(fetcher.partition)
+            and all(own.is_open for own in slot.matches)
+            for slot in slots
         )
 
-    def readings_of(self, partition: TopicPartition) -> Iterator[Reading]:
-        """Yield the readings of a partition on the connections that may be its own."""
-        return (each.partitions[partition] for each in self.readers if partition in each.partitions)
+    def fetchers_of(self, partition: TopicPartition) -> Iterator[PartitionFetcher]:
+        """Yield the fetchers of a partition on the connections that may be its own."""
+        return (reader.partitions[partition] for reader in self.readers if partition in reader.partitions)
 
     def on_request(self, connection: ClientConnection, now_ms: int) -> None:
         """Note a request to the coordinator, which may have come on a new connection."""
@@ -193,22 +193,22 @@ class Consumer(Struct, eq=False):
         if self.connection is not connection and self.client_id == connection.client_id:
             self.connection, connection.consumers[self.group] = connection, self
 
-    def on_joined(self, member_id: str, now_ms: int) -> Tenure:
-        """Return the tenure of a member that joins its group, which is new unless the last one goes on."""
-        self.member_id, self.has_left_group, former = member_id, False, self.tenure
+    def on_joined(self, member_id: str, now_ms: int) -> MemberLifetime:
+        """Return the lifetime of a member that joins its group, which is new unless the last one goes on."""
+        self.member_id, self.has_left_group, former = member_id, False, self.lifetime
         if former is not None:
             if former.departure is None and former.member_id == member_id:
                 return former
             former.on_returned()
-        self.tenure = Tenure(member_id, self.client_id, now_ms, now_ms, now_ms)
-        return self.tenure
+        self.lifetime = MemberLifetime(member_id, self.client_id, now_ms, now_ms, now_ms)
+        return self.lifetime
 
     def on_left(self) -> None:
         """Note that it has left its group."""
         self.has_left_group = True
 
     def set_assigned(self, *, is_assigned: bool) -> None:
-        """Note whether its claims are those of its assignment."""
+        """Note whether its expected fetches are those of its assignment."""
         self.is_assigned = is_assigned
 
     def on_commit(self, now_ms: int) -> None:
@@ -218,30 +218,30 @@ class Consumer(Struct, eq=False):
 
     def on_asking(self) -> None:
         """Note that it asks for its offsets, and so does not choose its own."""
-        for seat in self.seats:
-            seat.on_asked()
+        for slot in self.slots:
+            slot.on_asked()
 
-    def lose_in_crowd(self) -> None:
+    def give_up(self) -> None:
         """Stop looking for its connections."""
-        self.is_lost_in_crowd = True
+        self.is_given_up = True
 
     def forget_topics(self, topics: Container[str]) -> None:
         """Forget that it has asked for the offsets of some topics."""
         self.asked_ms = {key: at_ms for key, at_ms in self.asked_ms.items() if key.topic not in topics}
 
 
-class Seat(Struct, eq=False):
+class ConnectionSlot(Struct, eq=False):
     """One connection of a consumer, which is any of the candidates, or has not come yet.
 
     Attributes:
         opened_ms: when the need arose.
-        rivals_until_ms: a connection that opens later is no rival for an occupant that fits.
+        rivals_until_ms: a connection that opens later is no rival for a match that fits.
         is_optional: the consumer may not need it. It may have left, have its former connection, or have lost the partition.
         is_unasked: the consumer has not asked for its offsets, so it may be about to seek, and can begin anywhere.
         candidates: each with True if it has begun where the consumer had to, in all its partitions.
         reset_edges: where each candidate has gone without a valid offset, which shows its `auto.offset.reset`.
         is_confirmed: a commit has shown that the consumer's connection is among the candidates.
-        occupants: the candidates that may fill it. `seats.py` derives this and `may_be_vacant`.
+        matches: the candidates that may fill it. `solver.py` derives this and `may_be_vacant`.
     """
 
     consumer: Consumer
@@ -253,57 +253,57 @@ class Seat(Struct, eq=False):
     candidates: dict[ClientConnection, bool] = {}
     reset_edges: dict[ClientConnection, LogEdge] = {}
     is_confirmed: bool = False
-    occupants: dict[ClientConnection, None] = {}
+    matches: dict[ClientConnection, None] = {}
     may_be_vacant: bool = True
 
     @property
     def is_weak(self) -> bool:
-        """True if no occupant fits, so that the consumer has sought, or is yet to come."""
-        return not self.is_confirmed and not any(self.candidates[each] for each in self.occupants)
+        """True if no match fits, so that the consumer has sought, or is yet to come."""
+        return not self.is_confirmed and not any(self.candidates[match] for match in self.matches)
 
     @property
     def is_open(self) -> bool:
-        """True if the connection of an occupant is open."""
-        return any(each.is_open for each in self.occupants)
+        """True if the connection of a match is open."""
+        return any(match.is_open for match in self.matches)
 
     @property
     def is_contested(self) -> bool:
-        """True if an occupant may instead belong to a namesake that seeks at its start, whether or not it fits here."""
+        """True if a match may instead belong to a namesake that seeks at its start, whether or not it fits here."""
         group = self.consumer.group
         return not self.is_confirmed and any(
             other.is_unasked and not other.is_confirmed and other.consumer.group != group
-            for each in self.occupants
-            for other in each.seats
+            for match in self.matches
+            for other in match.slots
         )
 
     @property
     def is_unused(self) -> bool:
-        """True if the group follows no reading of an occupant."""
-        return not any(self in each.seats for own in self.occupants for each in own.partitions.values())
+        """True if the group follows no fetcher of a match."""
+        return not any(self in fetcher.slots for own in self.matches for fetcher in own.partitions.values())
 
     def serves(self, partition: TopicPartition) -> bool:
         """Return False if the consumer may open another connection for this partition, as kafka-go does."""
         return any(
             partition in each.partitions or len(each.partitions) > 1 or len({key[0] for key in each.lookups}) > 1
-            for each in self.occupants or self.candidates
+            for each in self.matches or self.candidates
         )
 
     def add(self, connection: ClientConnection, *, fits: bool) -> None:
         """Add a candidate, or change whether it fits."""
         self.candidates[connection] = fits
-        connection.seats[self] = self.consumer.seats[self] = None
+        connection.slots[self] = self.consumer.slots[self] = None
 
     def remove(self, connection: ClientConnection) -> None:
         """Remove a candidate for good."""
-        del self.candidates[connection], connection.seats[self]
+        del self.candidates[connection], connection.slots[self]
         self.reset_edges.pop(connection, None)
-        if connection in self.occupants:
-            del self.occupants[connection]
+        if connection in self.matches:
+            del self.matches[connection]
             self.consumer.readers.pop(connection, None)
 
-    def set_occupants(self, occupants: Iterable[ClientConnection], *, may_be_vacant: bool) -> None:
+    def set_matches(self, matches: Iterable[ClientConnection], *, may_be_vacant: bool) -> None:
         """Store the result of a matching."""
-        self.occupants, self.may_be_vacant = dict.fromkeys(occupants), may_be_vacant
+        self.matches, self.may_be_vacant = dict.fromkeys(matches), may_be_vacant
 
     def reopen(self, opened_ms: int, rivals_until_ms: int) -> None:
         """Accept new candidates, because the consumer starts again."""
@@ -322,20 +322,20 @@ class Seat(Struct, eq=False):
         self.is_confirmed, self.is_optional = True, False
 
     def hand_to(self, consumer: Consumer) -> None:
-        """Make it the seat of another consumer in the same group."""
-        self.consumer, consumer.seats[self] = consumer, None
-        for connection in self.occupants:
+        """Make it the slot of another consumer in the same group."""
+        self.consumer, consumer.slots[self] = consumer, None
+        for connection in self.matches:
             connection.note_owners()
 
 
-class Reading(Struct, eq=False):
+class PartitionFetcher(Struct, eq=False):
     """The fetches of one partition on one connection. A run is a series of them, each at the end of the last response.
 
     Attributes:
         first_offset: where it began.
         is_recreated: True if its connection has fetched a deleted topic of this name.
         move: its start or its last jump.
-        seats: those for which a group has begun to follow it.
+        slots: those for which a group has begun to follow it.
         origin, run_origin: the edge of the log, if the client had looked up that offset, or the start of this run.
         start, end, epoch: the records of the current run. `end` is also the offset of the next fetch.
         previous_end: the end of the run before.
@@ -354,7 +354,7 @@ class Reading(Struct, eq=False):
     end: Offset
     is_recreated: bool = False
     move: Move = Move(0, NO_LEADER_EPOCH)
-    seats: dict[Seat, None] = {}
+    slots: dict[ConnectionSlot, None] = {}
     origin: LogEdge | None = None
     run_origin: LogEdge | None = None
     previous_end: Offset = -1
@@ -449,8 +449,8 @@ class ClientConnection(Struct, eq=False):
         owners: by group, the consumers for which it may fetch. `Ownership` decides on this and the next three.
         may_have_no_group: True if it may also fetch for none of `owners`.
         is_proven: True if no later fact can change `owners`.
-        seats: those for which it is a candidate.
-        readings, partitions: the same readings, by the key of their fetches and by their partition.
+        slots: those for which it is a candidate.
+        fetchers, partitions: the same fetchers, by the key of their fetches and by their partition.
         refused_offsets: the last offset of each partition that was out of range.
         out_of_range: the partitions that it has not fetched since.
         stale_responses: the offset and the batches of each fetch that was still waiting when its member left.
@@ -478,7 +478,7 @@ class ClientConnection(Struct, eq=False):
     owners: dict[str, Consumer] = {}
     may_have_no_group: bool = False
     is_proven: bool = False
-    seats: dict[Seat, None] = {}
+    slots: dict[ConnectionSlot, None] = {}
 
     first_lookup_ms: float = inf
     first_fetch_ms: float = inf
@@ -489,8 +489,8 @@ class ClientConnection(Struct, eq=False):
     fetch_times: dict[Any, int] = {}
     deliveries: dict[Any, Delivery] = {}
     stale_responses: dict[Any, tuple[Offset, Sequence[Batch]]] = {}
-    readings: dict[Any, Reading] = {}
-    partitions: dict[TopicPartition, Reading] = {}
+    fetchers: dict[Any, PartitionFetcher] = {}
+    partitions: dict[TopicPartition, PartitionFetcher] = {}
     lookups: dict[tuple[TopicPartition, LogEdge], Lookup] = {}
     refused_offsets: dict[TopicPartition, Offset] = {}
     out_of_range: dict[TopicPartition, None] = {}
@@ -513,16 +513,16 @@ class ClientConnection(Struct, eq=False):
 
     def owners_in(self, group: str) -> list[Consumer]:
         """Return the consumers of a group for which it may fetch."""
-        return [each.consumer for each in self.seats if self in each.occupants and each.consumer.group == group]
+        return [slot.consumer for slot in self.slots if self in slot.matches and slot.consumer.group == group]
 
     def note_owners(self) -> None:
-        """Derive the owners from the seats that it may fill."""
-        owners = dict.fromkeys(seat.consumer for seat in self.seats if self in seat.occupants)
-        for seat in self.seats:
-            if seat.consumer not in owners:
-                seat.consumer.readers.pop(self, None)
-            elif self not in seat.consumer.readers:
-                put_newest(seat.consumer.readers, self, None, _READERS_MAX)
+        """Derive the owners from the slots that it may fill."""
+        owners = dict.fromkeys(slot.consumer for slot in self.slots if self in slot.matches)
+        for slot in self.slots:
+            if slot.consumer not in owners:
+                slot.consumer.readers.pop(self, None)
+            elif self not in slot.consumer.readers:
+                put_newest(slot.consumer.readers, self, None, _READERS_MAX)
         self.owners = {each.group: each for each in owners}
         self.may_have_no_group &= bool(owners)
 
@@ -577,7 +577,7 @@ class ClientConnection(Struct, eq=False):
         if self.last_fetch_ms < 0:
             self.first_fetch_ms = now_ms
         elif len(self.fetch_times) > 10 * NAMES_MAX:
-            for table in (self.fetch_times, self.deliveries, self.readings, self.partitions):
+            for table in (self.fetch_times, self.deliveries, self.fetchers, self.partitions):
                 table.clear()
         self.last_fetch_ms = now_ms
         self.fetch_times.update(dict.fromkeys(keys, now_ms))
@@ -617,8 +617,8 @@ class ClientConnection(Struct, eq=False):
         self.memberships = {key: each for key, each in self.memberships.items() if each.leave_reason is None}
         for consumer in self.consumers.values():
             consumer.commits.clear()
-        for reading in self.readings.values():
-            reading.forget_runs()
+        for fetcher in self.fetchers.values():
+            fetcher.forget_runs()
 
 
 def put_newest(table: dict[Any, Any], key: object, value: object, size_max: int = NAMES_MAX) -> None:

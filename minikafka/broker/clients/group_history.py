@@ -94,11 +94,13 @@ class GroupHistory:
     @property
     def is_in_use(self) -> bool:
         """True if one of its clients is connected."""
-        members = (each.consumer for each in reversed(self.members.values()) if each.consumer is not None)
-        return any(each.is_connected for each in members) or any(each.is_connected for each in reversed(self.consumers))
+        members = (member.consumer for member in reversed(self.members.values()) if member.consumer is not None)
+        return any(each.is_connected for each in members) or any(
+            consumer.is_connected for consumer in reversed(self.consumers)
+        )
 
     @property
-    def has_only_lost_consumers(self) -> bool:
+    def follows_no_consumer(self) -> bool:
         """True if the history has given up on it, and follows none of its consumers."""
         return self.crowded_client_id is not None and not self.has_successor
 
@@ -108,27 +110,27 @@ class GroupHistory:
         if self.crowded_client_id is None:
             return False
         return not self.has_successor or any(
-            each.is_lost_in_crowd and each.is_connected for each in self.all_consumers()
+            consumer.is_given_up and consumer.is_connected for consumer in self.all_consumers()
         )
 
     def all_consumers(self) -> Iterator[Consumer]:
         """Yield its members and its other consumers, some of them twice."""
         yield from self.consumers
-        yield from (each.consumer for each in self.members.values() if each.consumer is not None)
+        yield from (member.consumer for member in self.members.values() if member.consumer is not None)
 
     def give_up(self, client_id: str) -> None:
         """Stop following its consumers with a client id, and forget what they may have been sent."""
         self.crowded_client_id, self.has_successor, self.saved = client_id, False, None
         for consumer in self.all_consumers():
             if consumer.client_id == client_id:
-                consumer.lose_in_crowd()
+                consumer.give_up()
         for progress in self.progress.values():
-            progress.forget_trails()
+            progress.forget_hypotheses()
 
     def on_new_consumer(self, consumer: Consumer) -> None:
         """Leave a consumer alone if it belongs to the crowd."""
         if consumer.client_id == self.crowded_client_id and self.is_given_up:
-            consumer.lose_in_crowd()
+            consumer.give_up()
 
     def on_followed(self) -> None:
         """Note that a consumer which the history follows has begun to fetch."""
@@ -181,7 +183,9 @@ class GroupHistory:
         """
         self.saved = None
         self.members = {key: each for key, each in self.members.items() if key in saved.members or key in running}
-        self.consumers = {each: None for each in self.consumers if each in saved.consumers or each.connection.is_open}
+        self.consumers = {
+            consumer: None for consumer in self.consumers if consumer in saved.consumers or consumer.connection.is_open
+        }
         for key, progress in self.progress.items():
             progress.continue_after_restore(saved.progress.get(key), self.members, running)
 
@@ -227,14 +231,19 @@ def _content(progress: GroupProgress) -> object:
     return (
         progress.committed,
         progress.rewind,
-        [(trail.content(), trail.handovers, len(trail.stints)) for trail in progress.trails],
+        [
+            (hypothesis.content(), hypothesis.handovers, len(hypothesis.delivery_periods))
+            for hypothesis in progress.hypotheses
+        ],
     )
 
 
 def _without_undone_deletions(after: GroupProgress, before: GroupProgress, base: GroupProgress | None) -> GroupProgress:
-    kept = {} if base is None else base.possible_trails()[0].deleted
-    undone = {key: records - kept.get(key, RecordSet()) for key, records in before.possible_trails()[0].deleted.items()}
+    kept = {} if base is None else base.possible_hypotheses()[0].deleted
+    undone = {
+        key: records - kept.get(key, RecordSet()) for key, records in before.possible_hypotheses()[0].deleted.items()
+    }
     merged = after.copy()
-    for trail in merged.trails:
-        trail.undo_deletions(undone)
+    for hypothesis in merged.hypotheses:
+        hypothesis.undo_deletions(undone)
     return merged

@@ -9,23 +9,23 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol
 
-from minikafka.broker.clients.claim_table import HOLD_MS, ClaimTable
-from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import (
     ClientConnection,
+    ConnectionSlot,
     Consumer,
     LogEdge,
-    Reading,
-    Seat,
+    PartitionFetcher,
     put_newest,
 )
+from minikafka.broker.clients.expected_fetch import ExpectedFetch
+from minikafka.broker.clients.expected_fetch_table import HOLD_MS, ExpectedFetchTable
 from minikafka.broker.clients.group_history import FirstTopic, GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.guard import Guard, guarded
+from minikafka.broker.clients.hypothesis import DeletionReason, Hypothesis
 from minikafka.broker.clients.jumps import StartKind
 from minikafka.broker.clients.ownership import Ownership
 from minikafka.broker.clients.record_sets import Piece, RecordSet, offsets_in_log, readable_records
-from minikafka.broker.clients.trail import DeletionReason, Trail
 from minikafka.broker.ledgers import Restoration
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
 from minikafka.core.base.mappings import apply_changes
@@ -34,7 +34,7 @@ lazy from minikafka.core.metadata.image_parts import TopicImage
 
 GROUPS_MAX = 1_000
 """At this number, the ledger drops the group that has been unused for longest."""
-READINGS_MAX = 100
+FETCHERS_MAX = 100
 """The closed or unowned connections that a partition keeps, in case a commit ties one of them to a group."""
 TRANSACTIONS_MAX = 10_000
 
@@ -59,19 +59,19 @@ class PartitionReads:
     """The groups and the latest connections of one partition.
 
     Attributes:
-        unproven: the readings that had no proven owner when they began.
+        unproven: the fetchers that had no proven owner when they began.
         looking: the connections that have last looked up its start or its end.
         refused: the connections whose offset was last out of range, with the time.
     """
 
     groups: dict[str, GroupProgress] = field(default_factory=dict)
-    unproven: dict[Reading, None] = field(default_factory=dict)
+    unproven: dict[PartitionFetcher, None] = field(default_factory=dict)
     looking: dict[ClientConnection, None] = field(default_factory=dict)
     refused: dict[ClientConnection, int] = field(default_factory=dict)
 
     def forget_ended(self) -> None:
-        """Keep only the readings that go on after a restore."""
-        self.unproven = {each: None for each in self.unproven if each.connection.is_open}
+        """Keep only the fetchers that go on after a restore."""
+        self.unproven = {fetcher: None for fetcher in self.unproven if fetcher.connection.is_open}
         self.looking.clear()
 
 
@@ -86,8 +86,8 @@ class GroupLedger:
     def __init__(self, guard: Guard, steady_ms: Callable[[], int]) -> None:
         self.guard = guard
         self._steady_ms = steady_ms
-        self.claims = ClaimTable()
-        self.ownership = Ownership(self.claims, self)
+        self.expected_fetches = ExpectedFetchTable()
+        self.ownership = Ownership(self.expected_fetches, self)
         self.groups: dict[str, GroupHistory] = {}
         self.forgotten: dict[str, None] = {}
         self._partitions: dict[tuple[TopicId, int], PartitionReads] = {}
@@ -97,23 +97,23 @@ class GroupLedger:
 
     # --- questions ---
 
-    def trails_of(self, progress: GroupProgress) -> list[Trail]:
-        """Return the possible trails of a group in a partition, up to date. This can add partitions to groups."""
+    def hypotheses_of(self, progress: GroupProgress) -> list[Hypothesis]:
+        """Return the possible hypotheses of a group in a partition, up to date. This can add partitions to groups."""
         progress.catch_up()
-        for seat in list(progress.offers) if len(progress.trails) > 1 else ():
-            self.ownership.review(seat)
+        for slot in list(progress.offers) if len(progress.hypotheses) > 1 else ():
+            self.ownership.review(slot)
         now_ms = self._steady_ms()
         # The real connection may be about to come, beside that of a namesake which has sought.
-        return progress.possible_trails(lambda seat: now_ms < seat.opened_ms + HOLD_MS and seat.is_contested)
+        return progress.possible_hypotheses(lambda slot: now_ms < slot.opened_ms + HOLD_MS and slot.is_contested)
 
     def readers_of(self, topic_id: TopicId, partition: TopicPartition) -> Collection[str]:
         """Return the groups that have read a partition, or subscribe to its topic."""
         reads = self._partitions.get((topic_id, partition.partition))
         return {*self._subscribers.get(partition.topic, ()), *(() if reads is None else reads.groups)}
 
-    def unowned_readings(self, topic_id: TopicId, index: int) -> list[Reading]:
-        """Return the latest readings of a partition that belong to no group."""
-        return [each for each in self.reads(topic_id, index).unproven if not each.connection.owners]
+    def unowned_fetchers(self, topic_id: TopicId, index: int) -> list[PartitionFetcher]:
+        """Return the latest fetchers of a partition that belong to no group."""
+        return [fetcher for fetcher in self.reads(topic_id, index).unproven if not fetcher.connection.owners]
 
     def found_edge_ms(
         self, connection: ClientConnection, topic_id: TopicId, partition: TopicPartition, edge: LogEdge, offset: Offset
@@ -132,32 +132,32 @@ class GroupLedger:
 
     # --- leaders ---
 
-    def follow_without_trail(self, seat: Seat, reading: Reading) -> bool:
-        """Return True if the group of a seat follows other readings that stand for this one."""
-        group = self.groups.get(seat.consumer.group)
-        progress = None if group is None else group.progress.get((reading.topic_id, reading.partition.partition))
-        return progress is not None and progress.add_without_trail(seat, reading)
+    def follow_without_hypothesis(self, slot: ConnectionSlot, fetcher: PartitionFetcher) -> bool:
+        """Return True if the group of a slot follows other fetchers that stand for this one."""
+        group = self.groups.get(slot.consumer.group)
+        progress = None if group is None else group.progress.get((fetcher.topic_id, fetcher.partition.partition))
+        return progress is not None and progress.add_without_hypothesis(slot, fetcher)
 
     def on_followed(self, progress: GroupProgress, consumer: Consumer) -> None:
-        """Note that a group follows a reading of a consumer, and give up if that has exceeded a limit."""
-        if progress.is_crowded:
+        """Note that a group follows a fetcher of a consumer, and give up if that has exceeded a limit."""
+        if progress.exceeds_limit:
             self.give_up(consumer)
         elif (group := self.groups.get(progress.group)) is not None:
             group.on_followed()
 
     def give_up(self, consumer: Consumer) -> None:
         """Stop telling the connections of a consumer's group from those of its namesakes."""
-        consumer.lose_in_crowd()
+        consumer.give_up()
         (self.groups.get(consumer.group) or self.group(consumer.group)).give_up(consumer.client_id)
 
-    def progress_of(self, claim: Claim, reading: Reading) -> GroupProgress | None:
-        """Return the entry of a claim's group for a reading; None if its topic is deleted."""
-        if (reading.topic_id, reading.partition.partition) not in self._partitions:
+    def progress_of(self, expected: ExpectedFetch, fetcher: PartitionFetcher) -> GroupProgress | None:
+        """Return the entry of an expected fetch's group for a fetcher; None if its topic is deleted."""
+        if (fetcher.topic_id, fetcher.partition.partition) not in self._partitions:
             return None
-        # `group` would change the order of the groups, over which a caller of `trails_of` may iterate.
-        group = self.groups.get(claim.group) or self.group(claim.group)
+        # `group` would change the order of the groups, over which a caller of `hypotheses_of` may iterate.
+        group = self.groups.get(expected.group) or self.group(expected.group)
         group.on_change()
-        return self.progress(group, reading.topic_id, reading.partition)
+        return self.progress(group, fetcher.topic_id, fetcher.partition)
 
     @guarded
     def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
@@ -170,15 +170,17 @@ class GroupLedger:
         for progress in () if reads is None else reads.groups.values():
             self.groups[progress.group].on_change()
             progress.catch_up()
-            for trail in progress.trails:
-                confirmed = trail.confirmed - RecordSet(piece for own in trail.offered.values() for piece in own)
-                left = offsets_in_log(log, max(log.log_start_offset, trail.known_from), end) - confirmed
+            for hypothesis in progress.hypotheses:
+                confirmed = hypothesis.confirmed - RecordSet(
+                    piece for own in hypothesis.offered.values() for piece in own
+                )
+                left = offsets_in_log(log, max(log.log_start_offset, hypothesis.known_from), end) - confirmed
                 for start, stop, _ in left:
                     if (start, stop) not in readable:
                         readable[start, stop] = list(readable_records(log, start, stop))
                 if records := RecordSet(piece for start, stop, _ in left for piece in readable[start, stop]):
-                    skipped_until = trail.skipped_until(progress.last_resume_offset, log.log_start_offset)
-                    trail.on_deleted(records, reason, progress.committed or 0, skipped_until)
+                    skipped_until = hypothesis.skipped_until(progress.last_resume_offset, log.log_start_offset)
+                    hypothesis.on_deleted(records, reason, progress.committed or 0, skipped_until)
 
     @guarded
     def on_topic_deleted(self, replica: Replica) -> None:
@@ -192,8 +194,11 @@ class GroupLedger:
             if (first := group.first_topics.get(topic)) is not None and first.partition_count <= index:
                 group.first_topics[topic] = first._replace(partition_count=index + 1)
             group.former_positions.pop(partition, None)
-            if trails := [each for each in self.trails_of(progress) if each.is_running]:
-                positions = range(min(each.start for each in trails), max(each.highest for each in trails) + 1)
+            if hypotheses := [hypothesis for hypothesis in self.hypotheses_of(progress) if hypothesis.is_running]:
+                positions = range(
+                    min(hypothesis.start for hypothesis in hypotheses),
+                    max(hypothesis.highest for hypothesis in hypotheses) + 1,
+                )
                 put_newest(group.former_positions, partition, positions)
                 self.subscribe(group, [topic])  # a consumer with `assign()` goes on without asking its coordinator
 
@@ -211,13 +216,15 @@ class GroupLedger:
         if name in self._left_open:
             self._put_back(name, self._left_open.pop(name))
 
-    def begin_stints(self, consumer: Consumer, partitions: Iterable[tuple[TopicId, int]], now_ms: int) -> None:
+    def begin_delivery_periods(
+        self, consumer: Consumer, partitions: Iterable[tuple[TopicId, int]], now_ms: int
+    ) -> None:
         """Note that a member has got partitions, so that what it is sent no longer counts for its former member id."""
         known = self.groups[consumer.group].progress
         for progress in (known[key] for key in partitions if key in known):
             progress.catch_up()
-            for trail in progress.trails:
-                trail.stints.on_assigned(consumer, now_ms)
+            for hypothesis in progress.hypotheses:
+                hypothesis.delivery_periods.on_assigned(consumer, now_ms)
 
     def on_committed(self, progress: GroupProgress, producer_id: ProducerId | None) -> None:
         """Note that a client has committed, which shows that its group is in use, perhaps in a transaction."""
@@ -263,7 +270,7 @@ class GroupLedger:
 
     def _make_room(self) -> None:
         if len(self.groups) >= GROUPS_MAX:
-            oldest = next((each for each in self.groups.values() if not each.is_in_use), None)
+            oldest = next((group for group in self.groups.values() if not group.is_in_use), None)
             if oldest is not None:
                 self._drop(oldest.name, withdraws=True)
                 if not oldest.is_removed:
@@ -275,7 +282,7 @@ class GroupLedger:
             return
         for consumer in group.all_consumers():
             if withdraws or not consumer.is_connected:
-                self.claims.withdraw(consumer)
+                self.expected_fetches.withdraw(consumer)
         for key in group.progress:
             del self._partitions[key].groups[name]
         for topic in group.subscriptions:
@@ -308,7 +315,7 @@ class GroupLedger:
                 kind = "new-partition"
             elif first is not None and (first.topic_id != topic_id or first.is_recreated):
                 kind = "later"
-            progress = GroupProgress(group.name, partition, [Trail(kind)], group.former_positions.get(partition))
+            progress = GroupProgress(group.name, partition, [Hypothesis(kind)], group.former_positions.get(partition))
             self.reads(*key).groups[group.name] = group.progress[key] = progress
         return group.progress[key]
 
@@ -319,7 +326,7 @@ class GroupLedger:
         saved = {}
         for name, group in self.groups.items():
             for progress in () if group.saved else list(group.progress.values()):
-                self.trails_of(progress)
+                self.hypotheses_of(progress)
             saved[name] = group.saved or group.copy()
             if group.saved is None:
                 group.on_saved(saved[name])
@@ -361,8 +368,8 @@ class GroupLedger:
             self._subscribers.setdefault(topic, {})[name] = None
         for key, progress in group.progress.items():
             self.reads(*key).groups[name] = progress
-            for trail in progress.trails:
-                trail.resume_after_restore()
+            for hypothesis in progress.hypotheses:
+                hypothesis.resume_after_restore()
 
 
 def merge_groups(base: SavedGroups, before: SavedGroups, after: SavedGroups) -> SavedGroups:

@@ -1,6 +1,6 @@
-"""One group in one partition: a trail for each possible answer to the question which connections are its own.
+"""One group in one partition: a hypothesis for each possible answer to the question which connections are its own.
 
-A connection that may be the group's adds a trail, and a commit removes those that do not explain it.
+A connection that may be the group's adds a hypothesis, and a commit removes those that do not explain it.
 `check_invariants` states what holds after each of these steps.
 """
 
@@ -9,20 +9,20 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from minikafka.broker.clients.candidates import CONNECT_MS
-from minikafka.broker.clients.claim_table import HOLD_MS
-from minikafka.broker.clients.claims import Claim
-from minikafka.broker.clients.connections import ClientConnection, Move, Reading, Seat
+from minikafka.broker.clients.connections import ClientConnection, ConnectionSlot, Move, PartitionFetcher
+from minikafka.broker.clients.expected_fetch import ExpectedFetch
+from minikafka.broker.clients.expected_fetch_table import HOLD_MS
 from minikafka.broker.clients.handovers import Committer, Rewind
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.broker.clients.jumps import Past
-from minikafka.broker.clients.trail import Trail
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 
-TRAILS_MAX = 32
+HYPOTHESES_MAX = 32
 """With more possible histories in one partition, the history gives up on the group."""
-SEATS_MAX = 128
-"""It also gives up if this many seats have possible histories that no commit has settled."""
-_TAKERS_MAX = 4
-"""Beyond this number, a connection gets no trail of its own if another has begun at the same offset."""
+SLOTS_MAX = 128
+"""It also gives up if this many slots have possible histories that no commit has settled."""
+_SAME_START_MAX = 4
+"""Beyond this number, a connection gets no hypothesis of its own if another has begun at the same offset."""
 _ADOPTIONS_MAX = 8
 
 
@@ -33,7 +33,7 @@ class Adoption(NamedTuple):
     """
 
     start: Offset
-    readings: tuple[Reading, ...]
+    fetchers: tuple[PartitionFetcher, ...]
     committer: ClientConnection
 
     @property
@@ -41,10 +41,10 @@ class Adoption(NamedTuple):
         """True if a reader has outlived the client that has committed. A consumer closes all its connections at once."""
         left_ms = self.committer.left_ms
         return left_ms is not None and any(
-            each.connection.closed_ms > left_ms + CONNECT_MS
-            if each.connection.socket is None
-            else each.connection.left_ms is None
-            for each in self.readings
+            fetcher.connection.closed_ms > left_ms + CONNECT_MS
+            if fetcher.connection.socket is None
+            else fetcher.connection.left_ms is None
+            for fetcher in self.fetchers
         )
 
 
@@ -59,18 +59,18 @@ class GroupProgress:
         has_committed_end: True once a commit has passed all that its consumer had been sent.
         is_committed_in_transaction: True if a transaction has made the last commit.
         before_transactions: the committed offset before each transaction that has not ended.
-        asked: the latest claim for which a consumer has asked for its offset.
-        claim: the latest claim with a taker.
-        offers: the connections that have got trails, for each seat that can still matter.
-        is_sampled: True if some takers of `claim` have no trail.
-        is_crowded: True if a possible history has no trail, so that the history has to give up on the group.
+        asked: the latest expected fetch for which a consumer has asked for its offset.
+        expected_fetch: the latest expected fetch with a started fetcher.
+        offers: the connections that have got hypotheses, for each slot that can still matter.
+        is_sampled: True if some started fetchers of `expected` have no hypothesis.
+        exceeds_limit: True if a possible history has no hypothesis, so that the history has to give up on the group.
         adoptions: the commits that may be those of a tool, beside a reader without a group.
-        steady: the reading of the only trail, while it explains the commits on `steady_connection` without any work.
+        steady: the fetcher of the only hypothesis, while it explains the commits on `steady_connection` without any work.
     """
 
     group: str
     partition: TopicPartition
-    trails: list[Trail]
+    hypotheses: list[Hypothesis]
     former_positions: range | None = None
     committed: Offset | None = None
     is_offset_gone: bool = False
@@ -81,18 +81,18 @@ class GroupProgress:
     has_committed_end: bool = False
     is_committed_in_transaction: bool = False
     before_transactions: dict[ProducerId, Offset | None] = field(default_factory=dict)
-    asked: Claim | None = None
-    claim: Claim | None = None
-    offers: dict[Seat, frozenset[ClientConnection]] = field(default_factory=dict)
+    asked: ExpectedFetch | None = None
+    expected_fetch: ExpectedFetch | None = None
+    offers: dict[ConnectionSlot, frozenset[ClientConnection]] = field(default_factory=dict)
     is_sampled: bool = False
-    is_crowded: bool = False
+    exceeds_limit: bool = False
     adoptions: tuple[Adoption, ...] = ()
-    steady: Reading | None = None
+    steady: PartitionFetcher | None = None
     steady_connection: ClientConnection | None = None
 
     @property
     def past(self) -> Past:
-        """What all trails have in common."""
+        """What all hypotheses have in common."""
         return Past(self.committed, self.is_offset_gone, self.has_dropped_offset, self.former_positions, self.rewind)
 
     @property
@@ -101,66 +101,70 @@ class GroupProgress:
         return None if self.is_offset_gone or self.has_dropped_offset else self.committed
 
     def copy(self) -> GroupProgress:
-        """Return a copy whose trails follow the same connections."""
-        trails = [each.copy() for each in self.trails]
+        """Return a copy whose hypotheses follow the same connections."""
+        hypotheses = [hypothesis.copy() for hypothesis in self.hypotheses]
         before = dict(self.before_transactions)
-        return replace(self, trails=trails, offers=dict(self.offers), before_transactions=before, steady=None)
+        return replace(self, hypotheses=hypotheses, offers=dict(self.offers), before_transactions=before, steady=None)
 
     def catch_up(self, *, ends_steady: bool = False) -> None:
-        """Evaluate the responses and the steady commits since the last call. Call it before you read a trail."""
-        for trail in self.trails:
-            trail.catch_up()
+        """Evaluate the responses and the steady commits since the last call. Call it before you read a hypothesis."""
+        for hypothesis in self.hypotheses:
+            hypothesis.catch_up()
         if self.steady is not None:
-            self.trails[0].confirm(self.committed or 0)
+            self.hypotheses[0].confirm(self.committed or 0)
             self.steady = None if ends_steady else self.steady
 
-    def possible_trails(self, is_undecided: Callable[[Seat], bool] = lambda seat: False) -> list[Trail]:
-        """Return the trails that agree with the occupants of the seats, except for seats that are undecided."""
-        if len(self.trails) == 1:
-            return self.trails
-        trails = self.trails
-        for seat, offered in self.offers.items():
-            if not seat.is_confirmed and is_undecided(seat):
+    def possible_hypotheses(
+        self, is_undecided: Callable[[ConnectionSlot], bool] = lambda slot: False
+    ) -> list[Hypothesis]:
+        """Return the hypotheses that agree with the matches of the slots, except for slots that are undecided."""
+        if len(self.hypotheses) == 1:
+            return self.hypotheses
+        hypotheses = self.hypotheses
+        for slot, offered in self.offers.items():
+            if not slot.is_confirmed and is_undecided(slot):
                 continue
-            # An occupant that does not read this partition leaves the seat vacant here.
-            choices = {each if each in offered else None for each in seat.occupants}
-            choices |= {None} if seat.may_be_vacant else set()
-            trails = [each for each in trails if not each.choices(seat).isdisjoint(choices)] or trails
-        return trails
+            # A match that does not read this partition leaves the slot vacant here.
+            choices = {match if match in offered else None for match in slot.matches}
+            choices |= {None} if slot.may_be_vacant else set()
+            hypotheses = [
+                hypothesis for hypothesis in hypotheses if not hypothesis.choices(slot).isdisjoint(choices)
+            ] or hypotheses
+        return hypotheses
 
     def check_invariants(self) -> None:
-        """Assert that the trails are bounded, that one is left, and that a steady commit needs no choice among them."""
-        assert 1 <= len(self.trails) <= TRAILS_MAX
-        assert self.steady is None or [each.reading for each in self.trails] == [self.steady]
+        """Assert that the hypotheses are bounded, that one is left, and that a steady commit needs no choice among them."""
+        assert 1 <= len(self.hypotheses) <= HYPOTHESES_MAX
+        assert self.steady is None or [hypothesis.fetcher for hypothesis in self.hypotheses] == [self.steady]
 
     def begin_at(self, offset: Offset) -> None:
         """Begin at an offset that was committed before the history began."""
         if self.committed is None:
             self.committed = offset
-            for trail in self.trails:
-                trail.begin_at(offset)
+            for hypothesis in self.hypotheses:
+                hypothesis.begin_at(offset)
 
-    def forget_trails(self) -> None:
+    def forget_hypotheses(self) -> None:
         """Begin again at the committed offset, because the history has given up on the group."""
-        self.trails = [Trail("first" if self.committed is None else "later", known_from=self.committed or 0)]
-        self.offers, self.claim, self.steady, self.adoptions = {}, None, None, ()
-        self.is_sampled = self.is_crowded = False
+        self.hypotheses = [Hypothesis("first" if self.committed is None else "later", known_from=self.committed or 0)]
+        self.offers, self.expected_fetch, self.steady, self.adoptions = {}, None, None, ()
+        self.is_sampled = self.exceeds_limit = False
 
     def offsets_of_possible_resets(self) -> list[range]:
         """Return the offsets that count as consumed, unless a tool has moved the group past them."""
-        doubtful = (each for each in self.adoptions if each.is_doubtful)
-        ends = ((each.start, max(reading.end for reading in each.readings)) for each in doubtful)
+        doubtful = (adoption for adoption in self.adoptions if adoption.is_doubtful)
+        ends = ((each.start, max(fetcher.end for fetcher in each.fetchers)) for each in doubtful)
         return [range(start, min(end, self.committed or 0)) for start, end in ends]
 
     # --- positions ---
 
-    def on_asked(self, claim: Claim, offset: Offset | None, *, is_written: bool) -> None:
-        """Note the committed offset that a consumer has been given for a claim.
+    def on_asked(self, expected: ExpectedFetch, offset: Offset | None, *, is_written: bool) -> None:
+        """Note the committed offset that a consumer has been given for an expected fetch.
 
         Args:
             is_written: True if the coordinator has an offset, even one that is not replicated and so not given out.
         """
-        self.asked = claim
+        self.asked = expected
         if offset is not None:
             self.begin_at(offset)
         stable = next(iter(self.before_transactions.values()), self.committed)
@@ -168,102 +172,119 @@ class GroupProgress:
         if offset in (self.former_positions or ()):
             self.catch_up(ends_steady=True)
             # The consumer goes on there even if it drops what it has prefetched, so no later commit can confirm that.
-            for trail in self.trails:
-                if trail.pending and trail.end == offset:
-                    trail.drop_pending()
-                    self.doubtful_commit = trail.end
+            for hypothesis in self.hypotheses:
+                if hypothesis.pending and hypothesis.end == offset:
+                    hypothesis.drop_pending()
+                    self.doubtful_commit = hypothesis.end
 
-    def add_without_trail(self, seat: Seat, reading: Reading) -> bool:
-        """Return True if a reading needs no trail, because enough others for its seat have begun at its offset."""
-        offered, claim = self.offers.get(seat, frozenset()), self.claim
-        if len(offered) < _TAKERS_MAX or reading.connection in offered or claim is None:
+    def add_without_hypothesis(self, slot: ConnectionSlot, fetcher: PartitionFetcher) -> bool:
+        """Return True if a fetcher needs no hypothesis, because enough others for its slot have begun at its offset."""
+        offered, expected = self.offers.get(slot, frozenset()), self.expected_fetch
+        if len(offered) < _SAME_START_MAX or fetcher.connection in offered or expected is None:
             return False
-        if not any(each.start == reading.start and each.claim is claim for each in self.trails):
+        if not any(
+            hypothesis.start == fetcher.start and hypothesis.expected_fetch is expected
+            for hypothesis in self.hypotheses
+        ):
             return False
-        self.offers[seat], self.is_sampled = offered | {reading.connection}, True
+        self.offers[slot], self.is_sampled = offered | {fetcher.connection}, True
         return True
 
-    def take(self, claim: Claim, seat: Seat, reading: Reading) -> None:
-        """Let a reading meet a claim in the trails in which its connection fills a seat."""
-        for trail in self._trails_with(claim, seat, reading):
-            trail.take(claim, reading, reading.move, self.past)
+    def follow_start(self, expected: ExpectedFetch, slot: ConnectionSlot, fetcher: PartitionFetcher) -> None:
+        """Let a fetcher meet an expected fetch in the hypotheses in which its connection fills a slot."""
+        for hypothesis in self._hypotheses_with(expected, slot, fetcher):
+            hypothesis.follow_start(expected, fetcher, fetcher.move, self.past)
         self.check_invariants()
 
-    def adopt(self, claim: Claim, predecessors: list[Reading], move: Move) -> None:
-        """Add the trails in which the takers of a claim were reading for the group all along."""
-        for reading, start in claim.takers.items():
-            is_sampled = claim is self.claim and self.add_without_trail(start.seat, reading)
-            for trail in () if is_sampled else self._trails_with(claim, start.seat, reading):
-                trail.adopt(claim, reading, predecessors, move, self.past)
+    def adopt(self, expected: ExpectedFetch, predecessors: list[PartitionFetcher], move: Move) -> None:
+        """Add the hypotheses in which the started fetchers of an expected fetch were reading for the group all along."""
+        for fetcher, start in expected.started_fetchers.items():
+            is_sampled = expected is self.expected_fetch and self.add_without_hypothesis(start.slot, fetcher)
+            for hypothesis in () if is_sampled else self._hypotheses_with(expected, start.slot, fetcher):
+                hypothesis.adopt(expected, fetcher, predecessors, move, self.past)
 
-    def _trails_with(self, claim: Claim, seat: Seat, reading: Reading) -> list[Trail]:
-        """Return the trails that assume only this connection for a seat, and add them if it is new."""
+    def _hypotheses_with(
+        self, expected: ExpectedFetch, slot: ConnectionSlot, fetcher: PartitionFetcher
+    ) -> list[Hypothesis]:
+        """Return the hypotheses that assume only this connection for a slot, and add them if it is new."""
         self.catch_up(ends_steady=True)
-        connection = reading.connection
-        if seat not in self.offers:
+        connection = fetcher.connection
+        if slot not in self.offers:
             self._drop_settled(connection.broker, connection.last_fetch_ms)
-        if claim is not self.claim:
-            self.claim, self.is_sampled = claim, False
-        if len(self.offers) >= SEATS_MAX and seat not in self.offers:
-            self.is_crowded = True
+        if expected is not self.expected_fetch:
+            self.expected_fetch, self.is_sampled = expected, False
+        if len(self.offers) >= SLOTS_MAX and slot not in self.offers:
+            self.exceeds_limit = True
             return []
-        offered = self.offers.get(seat, frozenset())
-        self.offers[seat] = offered | {connection}
+        offered = self.offers.get(slot, frozenset())
+        self.offers[slot] = offered | {connection}
         wanted = connection if connection in offered else None
-        found = [each for each in self.trails if wanted in each.choices(seat)]
-        if wanted is None and seat.is_optional:
-            found = [each for each in found if not (each.is_running and _runs_at(each, seat.broker))]
-        # A trail that is also true with another connection, or with none, stays as a copy.
+        found = [hypothesis for hypothesis in self.hypotheses if wanted in hypothesis.choices(slot)]
+        if wanted is None and slot.is_optional:
+            found = [
+                hypothesis for hypothesis in found if not (hypothesis.is_running and _runs_at(hypothesis, slot.broker))
+            ]
+        # A hypothesis that is also true with another connection, or with none, stays as a copy.
         may_be_foreign = wanted is None and not connection.is_proven
-        shared = [each for each in found if may_be_foreign or len(each.choices(seat)) > 1]
-        # Without a trail for each occupant, the others might agree on a wrong answer.
-        if len(self.trails) + len(shared) > TRAILS_MAX or (wanted is None and not found and not seat.is_optional):
-            self.is_crowded = True
+        shared = [hypothesis for hypothesis in found if may_be_foreign or len(hypothesis.choices(slot)) > 1]
+        # Without a hypothesis for each match, the others might agree on a wrong answer.
+        if len(self.hypotheses) + len(shared) > HYPOTHESES_MAX or (
+            wanted is None and not found and not slot.is_optional
+        ):
+            self.exceeds_limit = True
             return []
-        for trail in shared:
-            self.trails.append(other := trail.copy())
-            other.assumed[seat] = trail.choices(seat) - {connection}
-        for trail in found:
-            trail.assumed[seat] = frozenset([connection])
+        for hypothesis in shared:
+            self.hypotheses.append(other := hypothesis.copy())
+            other.assumed[slot] = hypothesis.choices(slot) - {connection}
+        for hypothesis in found:
+            hypothesis.assumed[slot] = frozenset([connection])
         return found
 
     def _drop_settled(self, leader: int, now_ms: int) -> None:
-        """Drop the trails that are not possible, join those that faults have multiplied, and forget closed seats."""
+        """Drop the hypotheses that are not possible, join those that faults have multiplied, and forget closed slots."""
 
-        def content(trail: Trail) -> object:
-            return trail.reading if trail.is_running and _runs_at(trail, leader) else None, trail.content()
+        def content(hypothesis: Hypothesis) -> object:
+            return hypothesis.fetcher if hypothesis.is_running and _runs_at(
+                hypothesis, leader
+            ) else None, hypothesis.content()
 
-        def can_get_rival(seat: Seat) -> bool:
-            if now_ms < seat.opened_ms + HOLD_MS and seat.is_contested:
+        def can_get_rival(slot: ConnectionSlot) -> bool:
+            if now_ms < slot.opened_ms + HOLD_MS and slot.is_contested:
                 return True
-            return now_ms < seat.rivals_until_ms and len(self.trails) <= _TAKERS_MAX
+            return now_ms < slot.rivals_until_ms and len(self.hypotheses) <= _SAME_START_MAX
 
-        trails, self.trails = self.possible_trails(can_get_rival), []
-        for trail in trails:
-            twin = next((each for each in self.trails if content(each) == content(trail)), None)
+        hypotheses, self.hypotheses = self.possible_hypotheses(can_get_rival), []
+        for hypothesis in hypotheses:
+            twin = next((other for other in self.hypotheses if content(other) == content(hypothesis)), None)
             if twin is None:
-                self.trails.append(trail)
+                self.hypotheses.append(hypothesis)
             else:
-                twin.absorb(trail, self.offers)
-        for seat, offered in list(self.offers.items()):
-            if len({each.choices(seat) for each in self.trails}) == 1 and not any(each.is_open for each in offered):
-                del self.offers[seat]
-                for trail in self.trails:
-                    trail.assumed.pop(seat, None)
+                twin.absorb(hypothesis, self.offers)
+        for slot, offered in list(self.offers.items()):
+            if len({other.choices(slot) for other in self.hypotheses}) == 1 and not any(
+                connection.is_open for connection in offered
+            ):
+                del self.offers[slot]
+                for hypothesis in self.hypotheses:
+                    hypothesis.assumed.pop(slot, None)
 
-    def jump(self, reading: Reading, move: Move) -> None:
-        """Follow a reading to the offset of its new run."""
-        if self.is_sampled and reading.previous_end < move.offset:  # the others no longer stand for it
-            self.is_crowded |= not any(reading in each.cursors for each in self.trails)
-        for trail in self.trails:
-            if reading in trail.cursors:
-                trail.jump(reading, move, self.past)
+    def jump(self, fetcher: PartitionFetcher, move: Move) -> None:
+        """Follow a fetcher to the offset of its new run."""
+        if self.is_sampled and fetcher.previous_end < move.offset:  # the others no longer stand for it
+            self.exceeds_limit |= not any(fetcher in hypothesis.cursors for hypothesis in self.hypotheses)
+        for hypothesis in self.hypotheses:
+            if fetcher in hypothesis.cursors:
+                hypothesis.jump(fetcher, move, self.past)
                 if self.rewind is not None and self.rewind.offset == move.offset:  # the commit has come first
                     self.note_rewind(self.rewind)
 
     def note_rewind(self, rewind: Rewind) -> None:
         """Note that the committed offset has gone back, and whether a seek of the same consumer explains that."""
-        seeks = (each.sought for each in self.trails if rewind.committer.tenure in (None, each.tenure))
+        seeks = (
+            hypothesis.sought
+            for hypothesis in self.hypotheses
+            if rewind.committer.lifetime in (None, hypothesis.lifetime)
+        )
         is_deliberate = any(each and each.start <= rewind.offset for each in seeks if rewind.previous <= each.stop)
         self.rewind = rewind._replace(is_deliberate=rewind.kind == "commit" and (is_deliberate or rewind.is_deliberate))
 
@@ -273,16 +294,16 @@ class GroupProgress:
         """Note who has made a commit."""
         self.committer, self.is_committed_in_transaction = committer, is_transaction
 
-    def on_adopted(self, readings: list[Reading], committer: ClientConnection) -> None:
-        """Note that only the next commit, which names no member, ties some readings to the group."""
-        doubtful = [each for each in self.adoptions if each.is_doubtful]
+    def on_adopted(self, fetchers: list[PartitionFetcher], committer: ClientConnection) -> None:
+        """Note that only the next commit, which names no member, ties some fetchers to the group."""
+        doubtful = [adoption for adoption in self.adoptions if adoption.is_doubtful]
         if len(doubtful) >= _ADOPTIONS_MAX:
             doubtful[:2] = [doubtful[1]._replace(start=min(doubtful[0].start, doubtful[1].start))]
-        self.adoptions = (*doubtful, Adoption(self.committed or 0, tuple(readings), committer))
+        self.adoptions = (*doubtful, Adoption(self.committed or 0, tuple(fetchers), committer))
 
     def on_commit_without_member(self, committer: ClientConnection) -> None:
-        """Let a later commit for the adopted readings take the place of the first."""
-        if self.adoptions and any(each.reading in self.adoptions[-1].readings for each in self.trails):
+        """Let a later commit for the adopted fetchers take the place of the first."""
+        if self.adoptions and any(hypothesis.fetcher in self.adoptions[-1].fetchers for hypothesis in self.hypotheses):
             self.adoptions = (*self.adoptions[:-1], self.adoptions[-1]._replace(committer=committer))
 
     def on_offset_dropped(self) -> None:
@@ -306,14 +327,16 @@ class GroupProgress:
         self.committed = offset
         return True
 
-    def settle(self, explaining: list[Trail]) -> dict[Seat, list[ClientConnection]]:
-        """Keep only these trails. Return the seat on which all of them have their position, with its connections."""
-        self.trails = explaining
-        connections = [None if each.reading is None else each.reading.connection for each in explaining]
+    def settle(self, explaining: list[Hypothesis]) -> dict[ConnectionSlot, list[ClientConnection]]:
+        """Keep only these hypotheses. Return the slot on which all of them have their position, with its connections."""
+        self.hypotheses = explaining
+        connections = [
+            None if hypothesis.fetcher is None else hypothesis.fetcher.connection for hypothesis in explaining
+        ]
         return {
-            seat: [each for each in seat.candidates if each in connections]
-            for seat in (() if self.is_sampled or self.is_crowded else self.offers)
-            if all(own and own in each.choices(seat) for each, own in zip(explaining, connections, strict=True))
+            slot: [candidate for candidate in slot.candidates if candidate in connections]
+            for slot in (() if self.is_sampled or self.exceeds_limit else self.offers)
+            if all(own and own in each.choices(slot) for each, own in zip(explaining, connections, strict=True))
         }
 
     def commit(
@@ -330,23 +353,27 @@ class GroupProgress:
         # A consumer that has outlived its topic may commit its old position after it has prefetched in the new one.
         may_be_late = is_former and self.asked is None and self.committed in (None, offset)
         self.committed, self.has_dropped_offset, self.is_offset_gone = offset, False, False
-        if may_be_late and any(each.explains(offset) and (is_retry or offset < each.highest) for each in self.trails):
+        if may_be_late and any(
+            hypothesis.explains(offset) and (is_retry or offset < hypothesis.highest) for hypothesis in self.hypotheses
+        ):
             self.doubtful_commit = offset
             return
-        for trail in self.trails:
-            if trail.explains(offset) or not is_former:
-                trail.confirm(offset, producer_id)
-        self.has_committed_end |= any(each.reading and 0 < each.reading.records_end <= offset for each in self.trails)
-        only = self.trails[0]
-        if len(self.trails) == 1 and producer_id is None and only.explains(offset) and only.start <= offset:
-            self.steady = only.reading if only.reading in only.cursors else None
+        for hypothesis in self.hypotheses:
+            if hypothesis.explains(offset) or not is_former:
+                hypothesis.confirm(offset, producer_id)
+        self.has_committed_end |= any(
+            hypothesis.fetcher and 0 < hypothesis.fetcher.records_end <= offset for hypothesis in self.hypotheses
+        )
+        only = self.hypotheses[0]
+        if len(self.hypotheses) == 1 and producer_id is None and only.explains(offset) and only.start <= offset:
+            self.steady = only.fetcher if only.fetcher in only.cursors else None
             self.steady_connection = connection
         self.check_invariants()
 
     def reset(self, move: Move, now_ms: int) -> None:
         """Follow an offset that a tool has set."""
-        for trail in self.trails:
-            trail.reset(move, self.past, now_ms)
+        for hypothesis in self.hypotheses:
+            hypothesis.reset(move, self.past, now_ms)
         self.committed, self.has_dropped_offset, self.is_offset_gone, self.asked = move.offset, False, False, None
 
     def end_transaction(self, producer_id: ProducerId, *, is_committed: bool) -> None:
@@ -356,17 +383,19 @@ class GroupProgress:
             if not is_committed:
                 self.catch_up(ends_steady=True)
                 self.committed = former
-            for trail in self.trails:
-                trail.end_transaction(producer_id, is_committed=is_committed)
+            for hypothesis in self.hypotheses:
+                hypothesis.end_transaction(producer_id, is_committed=is_committed)
 
     def continue_after_restore(
         self, saved: GroupProgress | None, members: Container[str], running: Container[str]
     ) -> None:
-        """Keep the positions, without what a restore undoes; see `Trail.continue_after_restore`."""
+        """Keep the positions, without what a restore undoes; see `Hypothesis.continue_after_restore`."""
         self.rewind = None if saved is None else saved.rewind
-        for trail in self.trails:
-            trail.continue_after_restore(None if saved is None else saved.possible_trails()[0], members, running)
+        for hypothesis in self.hypotheses:
+            hypothesis.continue_after_restore(
+                None if saved is None else saved.possible_hypotheses()[0], members, running
+            )
 
 
-def _runs_at(trail: Trail, broker: int) -> bool:
-    return trail.reading is not None and trail.reading.connection.broker == broker
+def _runs_at(hypothesis: Hypothesis, broker: int) -> bool:
+    return hypothesis.fetcher is not None and hypothesis.fetcher.connection.broker == broker

@@ -24,7 +24,7 @@ class _Connection(Protocol):
 
 
 @dataclass(slots=True, eq=False)
-class Tenure:
+class MemberLifetime:
     """One member, from its join to its departure.
 
     Attributes:
@@ -99,7 +99,7 @@ class Committer(NamedTuple):
 
     client_id: str | None = None
     member_id: str = ""
-    tenure: Tenure | None = None
+    lifetime: MemberLifetime | None = None
     has_partition: bool = True
 
 
@@ -129,8 +129,8 @@ class Handover(NamedTuple):
 
     start: Offset
     end: Offset
-    former: Tenure
-    successor: Tenure
+    former: MemberLifetime
+    successor: MemberLifetime
     departure: Departure | None
     rewind: Rewind | None
     resent: range = range(0)

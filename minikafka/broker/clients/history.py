@@ -17,9 +17,9 @@ from minikafka.broker.clients.connections import (
     Membership,
     put_newest,
 )
-from minikafka.broker.clients.departures import classify_expiry, end_tenure
+from minikafka.broker.clients.departures import classify_expiry, end_lifetime
 from minikafka.broker.clients.guard import Guard, guarded
-from minikafka.broker.clients.handovers import Committer, Departure, Rewind, Tenure
+from minikafka.broker.clients.handovers import Committer, Departure, MemberLifetime, Rewind
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT, Connection
 from minikafka.broker.net.connection_log import CLOSED_MAX, ConnectionLog
@@ -29,13 +29,13 @@ from minikafka.core.base.events import CommitWentBack
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.versions import ApiKey
-lazy from minikafka.broker.clients.claims import Claim, Question
 lazy from minikafka.broker.clients.commit_follower import Commit, CommitFollower
 lazy from minikafka.broker.clients.coordinator_watcher import CoordinatorWatcher
+lazy from minikafka.broker.clients.expected_fetch import ExpectedFetch, OffsetRequest
 lazy from minikafka.broker.clients.fetch_follower import FetchFollower
 lazy from minikafka.broker.clients.group_history import CLIENTS_MAX, GroupHistory, KnownMember
 lazy from minikafka.broker.clients.group_ledger import GroupLedger, Replica, SavedGroups, merge_groups
-lazy from minikafka.broker.clients.seats import drop_unlikely_seats
+lazy from minikafka.broker.clients.solver import drop_unlikely_slots
 lazy from minikafka.broker.ledgers import Restoration
 lazy from minikafka.core.groups.records.group_records import OffsetCommitted
 lazy from minikafka.core.metadata.image import MetadataImage
@@ -122,7 +122,7 @@ class ClientHistory:
 
     def open_connections(self) -> list[ClientConnection]:
         """Return the connections that the brokers still have."""
-        return [self.connections[each.record_id] for each in self.log.open_connections()]
+        return [self.connections[connection.record_id] for connection in self.log.open_connections()]
 
     def _can_respond(self, record_id: int) -> bool:
         connection = self.connections.get(record_id)
@@ -145,7 +145,7 @@ class ClientHistory:
         self.writes.on_connection_ended(connection.broker, connection.id)
         for consumer in (*connection.consumers.values(), *connection.owners.values()):
             if consumer.is_gone:
-                self.ledger.claims.withdraw(consumer)
+                self.ledger.expected_fetches.withdraw(consumer)
         self._closed.append(connection)
         if len(self._closed) > CLOSED_MAX:
             self._forget(self._closed.popleft())
@@ -153,8 +153,8 @@ class ClientHistory:
     def _forget(self, connection: ClientConnection) -> None:
         del self.connections[connection.id]
         connection.last_exchanges.clear()  # a group may keep the rest
-        if connection.seats:
-            drop_unlikely_seats(connection)  # they would keep a chain of finished consumers in memory
+        if connection.slots:
+            drop_unlikely_slots(connection)  # they would keep a chain of finished consumers in memory
 
     @guarded
     def connection(self, record_id: int, client_id: str | None) -> ClientConnection | None:
@@ -267,8 +267,8 @@ class ClientHistory:
         if is_join:
             group.on_rebalance(member.last_seen_ms)
             if member.consumer is not None:
-                tenure = member.consumer.on_joined(member.consumer.member_id, member.last_seen_ms)
-                tenure.on_join_accepted(rebalance_timeout_ms, is_static=is_static)
+                lifetime = member.consumer.on_joined(member.consumer.member_id, member.last_seen_ms)
+                lifetime.on_join_accepted(rebalance_timeout_ms, is_static=is_static)
 
     @guarded
     def on_assigned(
@@ -285,17 +285,19 @@ class ClientHistory:
         now_ms = self._steady_ms()
         partitions = dict.fromkeys(TopicPartition(topic, number) for topic, numbers in assignment for number in numbers)
         existing = [each for each in partitions if image.partition(each) is not None]
-        self.ledger.claims.on_assigned(member.consumer, existing, now_ms)
+        self.ledger.expected_fetches.on_assigned(member.consumer, existing, now_ms)
         if is_new:
             self.ledger.group(key[0]).on_rebalance(now_ms)
-            self.ledger.begin_stints(
+            self.ledger.begin_delivery_periods(
                 member.consumer, [(image.topics[each.topic].topic_id, each[1]) for each in existing], now_ms
             )
         for partition in () if is_new else existing:
             progress = self.ledger.group(key[0]).progress.get((image.topics[partition.topic].topic_id, partition[1]))
             asked = None if progress is None else progress.asked
-            if asked is not None and asked.consumer is member.consumer and not asked.takers:
-                self.ledger.claims.add(asked)  # it was disconnected between its OffsetFetch and its first Fetch
+            if asked is not None and asked.consumer is member.consumer and not asked.started_fetchers:
+                self.ledger.expected_fetches.add(
+                    asked
+                )  # it was disconnected between its OffsetFetch and its first Fetch
             self._commits.on_returned(member.consumer, partition, image.topics[partition.topic], now_ms)
 
     @guarded
@@ -328,13 +330,13 @@ class ClientHistory:
             membership = member.consumer.connection.memberships.get(key)  # kafka-go leaves on a new connection
         if membership is None:
             return
-        tenure = None
+        lifetime = None
         if member is not None and member.consumer is not None:
             member.consumer.on_left()
-            self.ledger.claims.withdraw(member.consumer)
-            if (tenure := self._end_tenure(key, "left")) is not None:
-                tenure.on_left(reason, member.consumer.connection)
-        membership.on_left(reason, tenure)
+            self.ledger.expected_fetches.withdraw(member.consumer)
+            if (lifetime := self._end_lifetime(key, "left")) is not None:
+                lifetime.on_left(reason, member.consumer.connection)
+        membership.on_left(reason, lifetime)
 
     @guarded
     def on_timed_out(self, key: MemberKey, reason: RebalanceReason) -> None:
@@ -342,15 +344,15 @@ class ClientHistory:
         member = self.members_of(key[0]).get(key[1])
         if member is not None and member.consumer is not None:
             is_late = reason == "rebalance_timeout" and classify_expiry(member.consumer) == "silent"
-            self._end_tenure(key, "late" if is_late else classify_expiry(member.consumer))
+            self._end_lifetime(key, "late" if is_late else classify_expiry(member.consumer))
 
-    def _end_tenure(self, key: MemberKey, departure: Departure) -> Tenure | None:
+    def _end_lifetime(self, key: MemberKey, departure: Departure) -> MemberLifetime | None:
         consumer = self.members_of(key[0])[key[1]].consumer
-        tenure = None if consumer is None else consumer.tenure
-        if tenure is None or tenure.member_id != key[1] or tenure.departure is not None:
+        lifetime = None if consumer is None else consumer.lifetime
+        if lifetime is None or lifetime.member_id != key[1] or lifetime.departure is not None:
             return None
-        end_tenure(tenure, departure, self.ledger.group(key[0]), self.writes, self._steady_ms())
-        return tenure
+        end_lifetime(lifetime, departure, self.ledger.group(key[0]), self.writes, self._steady_ms())
+        return lifetime
 
     # --- fetches ---
 
@@ -380,27 +382,31 @@ class ClientHistory:
     @guarded
     def on_asking(
         self, connection: ClientConnection, key: MemberKey, partitions: Iterable[TopicPartition]
-    ) -> list[Claim]:
-        """Note that an OffsetFetch has arrived, and return its claims if it may have to wait for a namesake."""
+    ) -> list[ExpectedFetch]:
+        """Note that an OffsetFetch has arrived, and return its expected fetches if it may have to wait for a namesake."""
         if key[1] in self.members_of(key[0]):
             self.on_member(connection.id, connection.client_id, key)
-        claims = self.ledger.claims.claims_about_to_start(key[0], connection, partitions)
-        for consumer in dict.fromkeys(each.consumer for each in claims):
+        expected_fetches = self.ledger.expected_fetches.about_to_start(key[0], connection, partitions)
+        for consumer in dict.fromkeys(expected.consumer for expected in expected_fetches):
             consumer.on_asking()
-        return claims if self.staggers_starts else []
+        return expected_fetches if self.staggers_starts else []
 
     @guarded
-    def hold_for_namesake(self, claims: Sequence[Claim], leaders: Mapping[TopicPartition, int]) -> int:
-        """Return for how many milliseconds the OffsetFetch of some claims still has to wait."""
-        consumer, now_ms = claims[0].consumer, self._steady_ms()
+    def hold_for_namesake(
+        self, expected_fetches: Sequence[ExpectedFetch], leaders: Mapping[TopicPartition, int]
+    ) -> int:
+        """Return for how many milliseconds the OffsetFetch of some expected fetches still has to wait."""
+        consumer, now_ms = expected_fetches[0].consumer, self._steady_ms()
         busy_ms = partial(self._last_preparation_ms, consumer.client_id, now_ms)
-        return max(0, self.ledger.claims.namesake_starts_until_ms(consumer, leaders, now_ms, busy_ms) - now_ms)
+        return max(
+            0, self.ledger.expected_fetches.namesake_starts_until_ms(consumer, leaders, now_ms, busy_ms) - now_ms
+        )
 
     @guarded
-    def set_held(self, claims: Iterable[Claim], *, is_held: bool) -> None:
-        """Note whether the OffsetFetch of some claims is waiting for a namesake."""
-        for claim in claims:
-            claim.set_held(is_held=is_held)
+    def set_held(self, expected_fetches: Iterable[ExpectedFetch], *, is_held: bool) -> None:
+        """Note whether the OffsetFetch of some expected fetches is waiting for a namesake."""
+        for expected in expected_fetches:
+            expected.set_held(is_held=is_held)
 
     @guarded
     def may_be_held(self, key: MemberKey) -> bool:
@@ -408,14 +414,14 @@ class ClientHistory:
         member = self.members_of(key[0]).get(key[1])
         if member is None or member.consumer is None or not self.staggers_starts:
             return False
-        return self.ledger.claims.may_have_to_wait(member.consumer, self._steady_ms())
+        return self.ledger.expected_fetches.may_have_to_wait(member.consumer, self._steady_ms())
 
     def _last_preparation_ms(self, client_id: str, now_ms: int) -> int:
         """Return when a client with this id last got a response that precedes a first fetch; now if it awaits one."""
         is_waiting = any(
-            each.socket.awaited_api_key in (*_PREPARATIONS, ApiKey.FETCH)
-            for each in self.open_connections()
-            if each.socket is not None and each.client_id == client_id and not each.fetch_times
+            connection.socket.awaited_api_key in (*_PREPARATIONS, ApiKey.FETCH)
+            for connection in self.open_connections()
+            if connection.socket is not None and connection.client_id == client_id and not connection.fetch_times
         )
         return now_ms if is_waiting else self._prepared_ms.get(client_id, 0)
 
@@ -438,7 +444,7 @@ class ClientHistory:
         group = ledger.group(name)
         asker = self._offset_user(group, connection, now_ms)
         is_tool = not asker.member_id and any(
-            each.consumer and each.consumer.is_member for each in group.members.values()
+            member.consumer and member.consumer.is_member for member in group.members.values()
         )
         for partition, offset in offsets.items():
             if partition not in asker.asked_ms:
@@ -446,10 +452,10 @@ class ClientHistory:
             if image.partition(partition) is None:
                 continue
             topic = image.topics[partition.topic]
-            question = Question(arrived_ms, now_ms, topic.topic_id, offset)
-            if (claim := ledger.claims.on_asked(asker, partition, question, is_tool=is_tool)) is not None:
+            request = OffsetRequest(arrived_ms, now_ms, topic.topic_id, offset)
+            if (expected := ledger.expected_fetches.on_asked(asker, partition, request, is_tool=is_tool)) is not None:
                 progress = ledger.progress(group, topic.topic_id, partition, topic)
-                progress.on_asked(claim, offset, is_written=partition in written)
+                progress.on_asked(expected, offset, is_written=partition in written)
 
     def _offset_user(self, group: GroupHistory, connection: ClientConnection, now_ms: int) -> Consumer:
         for each in reversed(group.consumers) if group.name not in connection.consumers else ():
@@ -483,8 +489,8 @@ class ClientHistory:
         if not progress.commit_if_steady(value.offset, connection):
             return False
         consumer = connection.consumers[commit.group_id]
-        if consumer.tenure is not None:
-            consumer.tenure.on_commit(now_ms, is_new=is_new)
+        if consumer.lifetime is not None:
+            consumer.lifetime.on_commit(now_ms, is_new=is_new)
         consumer.commits[progress.partition] = value.offset
         return True
 

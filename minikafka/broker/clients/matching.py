@@ -1,4 +1,4 @@
-"""Finds all that can be true if as many seats as possible each get another one of their candidates."""
+"""Finds all that can be true if as many slots as possible each get another one of their candidates."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
@@ -8,14 +8,14 @@ class Matchings[S, C](NamedTuple):
     """What is true in at least one largest matching.
 
     Args:
-        pairs: a seat has this candidate.
-        vacant: these seats have none.
-        seated: these candidates have a seat in *every* one.
+        pairs: a slot has this candidate.
+        vacant: these slots have none.
+        always_matched: these candidates have a slot in *every* one.
     """
 
     pairs: set[tuple[S, C]]
     vacant: set[S]
-    seated: set[C]
+    always_matched: set[C]
 
 
 def largest_matchings[S, C](candidates: Mapping[S, Sequence[C]]) -> Matchings[S, C]:
@@ -25,30 +25,30 @@ def largest_matchings[S, C](candidates: Mapping[S, Sequence[C]]) -> Matchings[S,
     >>> sorted(found.pairs), found.vacant
     ([('first', 1), ('second', 2)], set())
     """
-    seat_of: dict[C, S] = {}
+    slot_of: dict[C, S] = {}
 
-    def place(seat: S, tried: set[C]) -> bool:
-        for each in sorted(candidates[seat], key=seat_of.__contains__):
+    def place(slot: S, tried: set[C]) -> bool:
+        for each in sorted(candidates[slot], key=slot_of.__contains__):
             if each not in tried:
                 tried.add(each)
-                if each not in seat_of or place(seat_of[each], tried):
-                    seat_of[each] = seat
+                if each not in slot_of or place(slot_of[each], tried):
+                    slot_of[each] = slot
                     return True
         return False
 
-    unplaced = [seat for seat in candidates if not place(seat, set())]
-    displaces = {seat: [seat_of[each] for each in own if each in seat_of] for seat, own in candidates.items()}
-    reach = {seat: _reachable([seat], displaces) for seat in candidates}
+    unplaced = [slot for slot in candidates if not place(slot, set())]
+    displaces = {slot: [slot_of[each] for each in own if each in slot_of] for slot, own in candidates.items()}
+    reach = {slot: _reachable([slot], displaces) for slot in candidates}
     vacant = _reachable(unplaced, displaces)
-    with_spare = {seat for seat, own in candidates.items() if any(each not in seat_of for each in own)}
-    seated = {each for each, seat in seat_of.items() if reach[seat].isdisjoint(with_spare)}
+    with_spare = {slot for slot, own in candidates.items() if any(each not in slot_of for each in own)}
+    always_matched = {each for each, slot in slot_of.items() if reach[slot].isdisjoint(with_spare)}
     pairs = {
-        (seat, each)
-        for seat, own in candidates.items()
+        (slot, each)
+        for slot, own in candidates.items()
         for each in own
-        if seat in vacant or each not in seated or seat in reach[seat_of[each]]
+        if slot in vacant or each not in always_matched or slot in reach[slot_of[each]]
     }
-    return Matchings(pairs, vacant, seated)
+    return Matchings(pairs, vacant, always_matched)
 
 
 def _reachable[S](starts: Iterable[S], successors: Mapping[S, list[S]]) -> set[S]:

@@ -7,8 +7,8 @@ from math import inf
 
 from minikafka.broker.clients.group_ledger import GROUPS_MAX
 from minikafka.broker.clients.group_progress import GroupProgress
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, ReadBudget, RecordSet, readable_records
-from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.missed_range import MissedRange
 from minikafka.cluster.missed.partition_gaps import Gap, PartitionGaps
@@ -121,7 +121,7 @@ class MissFinder:
         return self._group.progress.get((topic.topic_id, partition.partition))
 
     def misses(self) -> GroupMisses:
-        """Return all ranges. One is certain if all possible trails have it."""
+        """Return all ranges. One is certain if all possible hypotheses have it."""
         misses = self._without_ranges()
         for partition in sorted(self._offsets):
             progress = self.progress_in(partition)
@@ -134,10 +134,10 @@ class MissFinder:
                 whole = Gap(0, 0 if log is None else log.stable_end, 0, "seek", False, True, True, False)
                 misses.uncertain += self._ranges(partition, [whole])
                 continue
-            trails = self._ledger.trails_of(progress)
-            answers = [[gap for gap in self._gaps(progress, each) if not gap.is_sent_again] for each in trails]
-            self._add_ranges(misses, partition, trails, answers)
-            if forgotten := next(filter(None, (each.forgotten for each in trails)), None):
+            hypotheses = self._ledger.hypotheses_of(progress)
+            answers = [[gap for gap in self._gaps(progress, each) if not gap.is_sent_again] for each in hypotheses]
+            self._add_ranges(misses, partition, hypotheses, answers)
+            if forgotten := next(filter(None, (each.forgotten for each in hypotheses)), None):
                 # The reasons are forgotten too, and the next one is the best guess.
                 reason = min(answers[0]).reason if answers[0] else "seek"
                 misses.forgotten.append(MissedRange(*partition, forgotten.start, forgotten.stop, reason, True))
@@ -152,7 +152,7 @@ class MissFinder:
         return misses
 
     def misses_that_fail_a_wait(self, cache: ReadableCache) -> GroupMisses:
-        """Return the unexcused ranges of any possible trail, including those that are sent again but not committed yet.
+        """Return the unexcused ranges of any possible hypothesis, including those that are sent again but not committed yet.
 
         Raises:
             RuntimeError: the cluster has dropped the group's history, or has given up on the group.
@@ -163,9 +163,11 @@ class MissFinder:
         self._readable = cache
         for partition in sorted(self._offsets):
             if (progress := self.progress_in(partition)) is not None:
-                trails = self._ledger.trails_of(progress)
-                answers = [[gap for gap in self._gaps(progress, each) if not self._is_excused(gap)] for each in trails]
-                self._add_ranges(misses, partition, trails, answers)
+                hypotheses = self._ledger.hypotheses_of(progress)
+                answers = [
+                    [gap for gap in self._gaps(progress, each) if not self._is_excused(gap)] for each in hypotheses
+                ]
+                self._add_ranges(misses, partition, hypotheses, answers)
         return misses
 
     def _without_ranges(self) -> GroupMisses:
@@ -173,9 +175,9 @@ class MissFinder:
         return GroupMisses(self._name, is_dropped=self._name in self._ledger.forgotten, crowded_client_id=crowded)
 
     def _add_ranges(
-        self, misses: GroupMisses, partition: TopicPartition, trails: list[Trail], answers: list[list[Gap]]
+        self, misses: GroupMisses, partition: TopicPartition, hypotheses: list[Hypothesis], answers: list[list[Gap]]
     ) -> None:
-        """Add the gaps of each possible trail in one partition."""
+        """Add the gaps of each possible hypothesis in one partition."""
         certain, uncertain = _split_by_agreement(answers)
         misses.certain += self._ranges(partition, (gap for gap in certain if not gap.is_doubtful))
         doubtful = self._ranges(partition, (gap for gap in certain if gap.is_doubtful))
@@ -184,7 +186,7 @@ class MissFinder:
         if ranges := self._ranges(partition, uncertain):
             misses.uncertain += ranges
             misses.client_ids = sorted(
-                {*misses.client_ids, *(each.consumer.client_id for each in trails if each.consumer)}
+                {*misses.client_ids, *(each.consumer.client_id for each in hypotheses if each.consumer)}
             )
 
     def _is_excused(self, gap: Gap) -> bool:
@@ -195,18 +197,18 @@ class MissFinder:
     @cached_property
     def _has_consumed(self) -> bool:
         assert self._group is not None
-        answers = (self._ledger.trails_of(each) for each in list(self._group.progress.values()))
-        return any(all(each.confirmed or each.known_from for each in trails) for trails in answers)
+        answers = (self._ledger.hypotheses_of(each) for each in list(self._group.progress.values()))
+        return any(all(each.confirmed or each.known_from for each in hypotheses) for hypotheses in answers)
 
-    def _gaps(self, progress: GroupProgress, trail: Trail) -> Iterator[Gap]:
+    def _gaps(self, progress: GroupProgress, hypothesis: Hypothesis) -> Iterator[Gap]:
         partition = progress.partition
         (log,) = self._brokers.logs.of_partitions(partition.topic, [partition.partition])
         first_lost: Callable[[], float] = cache(partial(self._first_lost_offset, partition))
         committed = self._offsets.get(partition)
         # An offset that the ledger has not seen is older than the ledger.
-        known_from = (committed or 0) if progress.committed is None else trail.known_from
+        known_from = (committed or 0) if progress.committed is None else hypothesis.known_from
         return PartitionGaps(
-            trail, log, committed, progress.last_resume_offset, known_from, progress.doubtful_commit, first_lost
+            hypothesis, log, committed, progress.last_resume_offset, known_from, progress.doubtful_commit, first_lost
         ).gaps()
 
     def _first_lost_offset(self, partition: TopicPartition) -> float:

@@ -5,9 +5,9 @@ from functools import cached_property
 from math import inf
 from typing import NamedTuple
 
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.broker.clients.jumps import Skip, explain_jumps
 from minikafka.broker.clients.record_sets import RecordSet, offsets_in_log
-from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.missed.missed_range import MissReason
 from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.core.base.ids import LeaderEpoch, Offset
@@ -34,7 +34,7 @@ class Gap(NamedTuple):
 
 
 class PartitionGaps:
-    """Compares one trail of a group with a partition's log, at one moment.
+    """Compares one hypothesis of a group with a partition's log, at one moment.
 
     Args:
         log: None if the partition has no running leader.
@@ -47,7 +47,7 @@ class PartitionGaps:
 
     def __init__(
         self,
-        trail: Trail,
+        hypothesis: Hypothesis,
         log: CommittedLog | None,
         committed: Offset | None,
         last_resume_offset: Offset | None,
@@ -55,7 +55,7 @@ class PartitionGaps:
         doubtful_commit: Offset,
         first_lost_offset: Callable[[], float],
     ) -> None:
-        self._trail = trail
+        self._hypothesis = hypothesis
         self._log = log
         self._committed = committed
         self._resumes_at = last_resume_offset if committed is None else committed
@@ -65,21 +65,23 @@ class PartitionGaps:
 
     def gaps(self) -> Iterator[Gap]:
         """Yield the deleted records that no commit has confirmed, and those that the group has passed over."""
-        trail, log, committed = self._trail, self._log, self._committed or 0
-        for reason, records in trail.deleted.items():
-            yield from self._explain(records.between(self._known_from, inf) - trail.confirmed, reason, is_deleted=True)
+        hypothesis, log, committed = self._hypothesis, self._log, self._committed or 0
+        for reason, records in hypothesis.deleted.items():
+            yield from self._explain(
+                records.between(self._known_from, inf) - hypothesis.confirmed, reason, is_deleted=True
+            )
         if log is None or log.log is None:
             return
-        start = trail.skipped_until(self._resumes_at, log.start)
+        start = hypothesis.skipped_until(self._resumes_at, log.start)
         # The successor of a closed consumer does not continue behind the records that were prefetched.
-        position = trail.end if trail.is_running else start
+        position = hypothesis.end if hypothesis.is_running else start
         end = min(max(committed, position), log.stable_end)
-        left = offsets_in_log(log.log, max(log.start, self._known_from), end) - trail.confirmed
-        below, pending = left.between(0, committed), RecordSet(trail.pending)
-        again = below & pending if trail.is_running else RecordSet()
+        left = offsets_in_log(log.log, max(log.start, self._known_from), end) - hypothesis.confirmed
+        below, pending = left.between(0, committed), RecordSet(hypothesis.pending)
+        again = below & pending if hypothesis.is_running else RecordSet()
         above = left - below
         # After a truncation, even a consumer that reads without a break has passed records that it was never sent.
-        skipped = (above.between(0, start) - pending) | (above - trail.sent)
+        skipped = (above.between(0, start) - pending) | (above - hypothesis.sent)
         yield from self._explain((below - again) | skipped)
         yield from self._explain(again, is_sent_again=True)
 
@@ -91,7 +93,7 @@ class PartitionGaps:
         is_deleted: bool = False,
         is_sent_again: bool = False,
     ) -> Iterator[Gap]:
-        unsent = records - self._trail.sent
+        unsent = records - self._hypothesis.sent
         doubtful = (records - unsent).between(0, self._doubtful_commit)
         for piece in doubtful:
             yield Gap(*piece, "recreated", False, True, is_deleted, is_sent_again, is_doubtful=True)
@@ -117,7 +119,7 @@ class PartitionGaps:
     def _split_at_reused_offsets(
         self, offsets: range, epoch: LeaderEpoch, reason: MissReason, is_first: bool
     ) -> Iterator[tuple[range, MissReason, bool]]:
-        former = self._trail.sent.offsets_before_epoch(epoch).ranges_within(offsets.start, offsets.stop)
+        former = self._hypothesis.sent.offsets_before_epoch(epoch).ranges_within(offsets.start, offsets.stop)
         reused = min(next((each.start for each in former), offsets.stop), self._first_lost_offset())
         first = int(max(reused, offsets.start))
         if offsets.start < first:
@@ -129,7 +131,7 @@ class PartitionGaps:
     def _newest_skips(self) -> list[tuple[range, Skip]]:
         """Ranges that do not overlap, each with the last skip that has passed it."""
         covered, found = NumberRanges(), []
-        for skip in reversed(list(explain_jumps(self._trail.jumps))):
+        for skip in reversed(list(explain_jumps(self._hypothesis.jumps))):
             found += [(part, skip) for part in covered.gaps_within(skip.start, skip.end)]
             covered.add(skip.start, skip.end - skip.start)
         return found

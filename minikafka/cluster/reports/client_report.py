@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Container, Hashable, Iterator, Sequence
 from typing import NamedTuple, TypeAlias
 
-from minikafka.broker.clients.connections import MemberKey, Membership, Reading
+from minikafka.broker.clients.connections import MemberKey, Membership, PartitionFetcher
 from minikafka.broker.clients.handovers import CLOSING_MS
 from minikafka.broker.net.connection_log import was_closed_by_client
 from minikafka.cluster.local_requests import CLIENT_ID, HTTP_CLIENT_ID
@@ -54,10 +54,10 @@ class ClientReport:
         self._members = _find_current_members(facts)
         self._removals = {(event.group, event.member_id): event.reason for event in facts.events(RebalanceStarted)}
         self._resumed = {
-            reading
-            for claim in starts
-            for reading in claim.takers
-            if claim.question is not None and reading.first_offset == claim.question.offset
+            fetcher
+            for expected in starts
+            for fetcher in expected.started_fetchers
+            if expected.offset_request is not None and fetcher.first_offset == expected.offset_request.offset
         }
         self._transactional_topics = {
             *connection.written_topics
@@ -168,17 +168,17 @@ class ClientReport:
 
     def _describe_fetches(self, client: Client) -> list[str]:
         places: defaultdict[str, list[str]] = defaultdict(list)
-        fetched = ((partition, each) for each in client for partition in dict.fromkeys((*each.readings, *each.fetched)))
+        fetched = ((partition, each) for each in client for partition in dict.fromkeys((*each.fetchers, *each.fetched)))
         for partition, connection in sorted(fetched, key=lambda item: item[0]):
-            reading = connection.readings.get(partition)
+            fetcher = connection.fetchers.get(partition)
             outcome = " with read_committed" if connection.facts.is_read_committed else ""
             if not outcome and partition.topic in self._transactional_topics:
                 outcome = " with read_uncommitted, which includes open and aborted transactions"
-            if reading is not None and self._has_skipped(reading):
+            if fetcher is not None and self._has_skipped(fetcher):
                 outcome += ", which was the end of the log, so it skipped the earlier records"
-            outcome += ", and got data" if reading is not None and any(reading.all_runs()) else ", and got no data"
+            outcome += ", and got data" if fetcher is not None and any(fetcher.all_runs()) else ", and got no data"
             places[outcome].append(
-                _describe_offsets(partition, reading, connection.facts.refused_offsets.get(partition))
+                _describe_offsets(partition, fetcher, connection.facts.refused_offsets.get(partition))
             )
         # The history has no offsets of a call in this process, or of a fetch that a fault rule has refused.
         others = [
@@ -189,10 +189,10 @@ class ClientReport:
             for outcome, names in ({"": others} if others else places).items()
         ]
 
-    def _has_skipped(self, reading: Reading) -> bool:
+    def _has_skipped(self, fetcher: PartitionFetcher) -> bool:
         # Sarama and kafka-go look up both edges on each new connection, wherever they go on.
-        is_at_end = reading.origin == "latest" and (reading.partition, "earliest") not in reading.connection.lookups
-        return bool(reading.first_offset) and is_at_end and reading not in self._resumed
+        is_at_end = fetcher.origin == "latest" and (fetcher.partition, "earliest") not in fetcher.connection.lookups
+        return bool(fetcher.first_offset) and is_at_end and fetcher not in self._resumed
 
     def _describe_commits(self, client: Client) -> list[str]:
         commits: defaultdict[str, dict[TopicPartition, int]] = defaultdict(dict)
@@ -216,9 +216,9 @@ class ClientReport:
                 fact = f"left the group, with the reason {membership.leave_reason!r}"
             elif membership.leave_reason is not None:
                 fact = "left the group"
-                tenure = membership.tenure
-                may_be_closing = tenure is not None and self._now_ms - tenure.departed_ms <= CLOSING_MS
-                if tenure is not None and tenure.has_exceeded_poll_interval(self._now_ms):
+                lifetime = membership.lifetime
+                may_be_closing = lifetime is not None and self._now_ms - lifetime.departed_ms <= CLOSING_MS
+                if lifetime is not None and lifetime.has_exceeded_poll_interval(self._now_ms):
                     fact += " after it had held records for its rebalance timeout"
                 elif not is_last or (not may_be_closing and any(connection.is_open for connection in client)):
                     fact += " but stayed connected, as a consumer does if it unsubscribes or stops polling"
@@ -288,8 +288,8 @@ def _add_to_disjoint_list(lists: list[list[ConnectionActivity]], connection: Con
     def overlaps(other: ConnectionActivity) -> bool:
         if connection.record is None or other.record is None or connection.commits:
             return True
-        return other.record.broker == connection.record.broker or not other.readings.keys().isdisjoint(
-            connection.readings
+        return other.record.broker == connection.record.broker or not other.fetchers.keys().isdisjoint(
+            connection.fetchers
         )
 
     if lists and not any(map(overlaps, lists[-1])):
@@ -303,10 +303,10 @@ def _topics_used_by(connection: ConnectionActivity) -> Iterator[str]:
     yield from (partition.topic for partition in connection.fetched)
 
 
-def _describe_offsets(partition: TopicPartition, reading: Reading | None, refused_offset: int | None) -> str:
-    text = str(partition) if reading is None else f"{partition} from offset {reading.first_offset}"
-    if reading is not None and reading.end != reading.first_offset:
-        text += f" (now at offset {reading.end})"
+def _describe_offsets(partition: TopicPartition, fetcher: PartitionFetcher | None, refused_offset: int | None) -> str:
+    text = str(partition) if fetcher is None else f"{partition} from offset {fetcher.first_offset}"
+    if fetcher is not None and fetcher.end != fetcher.first_offset:
+        text += f" (now at offset {fetcher.end})"
     if refused_offset is not None:
         text += f" (offset {refused_offset} was out of range)"
     return text

@@ -41,7 +41,7 @@ class ConnectionActivity:
         self.record = record
         self.facts = facts
         self.memberships = facts.memberships
-        self.readings = facts.partitions
+        self.fetchers = facts.partitions
         exchanges = map(Exchange._make, facts.last_exchanges.values())
         requests = [(RecordedRequest(each, topic_names.get), (each.time_ms, each.number)) for each in exchanges]
         self.last_requests = {request.api: request for request, _ in requests}

@@ -3,17 +3,17 @@
 from string.templatelib import Template
 
 from minikafka.advice.reasons import DEPARTURES, DepartureReason
-from minikafka.broker.clients.handovers import Rewind, Tenure
+from minikafka.broker.clients.handovers import MemberLifetime, Rewind
 from minikafka.cluster.findings.sentences import Client, Member
 
 
-def state_departure(reason: DepartureReason, tenure: Tenure) -> Template:
+def state_departure(reason: DepartureReason, lifetime: MemberLifetime) -> Template:
     """Return a predicate whose subject is the member."""
-    if reason == "killed" and tenure.is_static:
+    if reason == "killed" and lifetime.is_static:
         return t"disconnected without leaving the group, as a static member does whether it is closed or killed"
-    if reason == "late" or (reason == "slow" and not tenure.leave_reason):
+    if reason == "late" or (reason == "slow" and not lifetime.leave_reason):
         # Most clients send max.poll.interval.ms as this timeout, but aiokafka has a setting for it.
-        timeout = t"its rebalance timeout of {tenure.rebalance_timeout_ms / 1000:g} s"
+        timeout = t"its rebalance timeout of {lifetime.rebalance_timeout_ms / 1000:g} s"
         if reason == "late":
             return t"was removed, because it did not take part in a rebalance within {timeout}"
         return t"left the group after it had held uncommitted records for {timeout}"

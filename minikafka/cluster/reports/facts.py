@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from minikafka.advice.cure import Setting
 from minikafka.advice.profiles import recognize_client
 from minikafka.advice.wording import Program
-from minikafka.broker.clients.claims import Claim
+from minikafka.broker.clients.expected_fetch import ExpectedFetch
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
 from minikafka.cluster.reports.connection_activity import ConnectionActivity, read_clients
@@ -84,13 +84,13 @@ class Facts:
         return {name: find_misses(self.brokers, name, REPORT_BYTES_MAX) for name in sorted(self.groups)}
 
     @cached_property
-    def starts(self) -> Sequence[Claim]:
-        """For each group and partition, the latest claim since the last restore for which a consumer has asked."""
+    def starts(self) -> Sequence[ExpectedFetch]:
+        """For each group and partition, the latest expected fetch since the last restore for which a consumer has asked."""
         history = self.brokers.clients
         asked = (each.asked for group in history.ledger.groups.values() for each in group.progress.values())
-        starts = [claim for claim in asked if claim is not None and claim.at_ms > history.restored_ms]
-        starts = [claim for claim in starts if not claim.consumer.is_lost_in_crowd]  # it may have fetched
-        return sorted(starts, key=lambda claim: (claim.group, claim.partition))
+        starts = [expected for expected in asked if expected is not None and expected.at_ms > history.restored_ms]
+        starts = [expected for expected in starts if not expected.consumer.is_given_up]  # it may have fetched
+        return sorted(starts, key=lambda expected: (expected.group, expected.partition))
 
     @cached_property
     def deliveries(self) -> RepeatedDeliveries:

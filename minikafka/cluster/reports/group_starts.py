@@ -4,8 +4,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
-from minikafka.broker.clients.claims import Claim
 from minikafka.broker.clients.connections import LogEdge
+from minikafka.broker.clients.expected_fetch import ExpectedFetch
 from minikafka.core.base.ids import Offset
 from minikafka.core.base.words import name_some
 
@@ -31,22 +31,26 @@ class _Start(NamedTuple):
     committed: Offset | None
 
 
-def has_not_fetched(claim: Claim) -> bool:
+def has_not_fetched(expected: ExpectedFetch) -> bool:
     """Return True if a consumer has asked for its group's offset, and no connection may have fetched for it since."""
-    return not (claim.possible_takers() or any(each.connection.is_open for each in claim.former) or claim.is_served())
+    return not (
+        expected.possible_fetchers() or any(each.connection.is_open for each in expected.former) or expected.is_served()
+    )
 
 
-def describe_group_starts(starts: Sequence[Claim]) -> list[str]:
+def describe_group_starts(starts: Sequence[ExpectedFetch]) -> list[str]:
     """Return a line for each way in which a group's latest consumers began."""
     places: defaultdict[_Start, list[str]] = defaultdict(list)
     queries: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
-    for claim in starts:
-        if claim.possible_takers():
-            offset, start = _find_start(claim)
-            places[start].append(str(claim.partition) if offset is None else f"{claim.partition} at offset {offset}")
-        elif has_not_fetched(claim) and not claim.consumer.member_id:
+    for expected in starts:
+        if expected.possible_fetchers():
+            offset, start = _find_start(expected)
+            places[start].append(
+                str(expected.partition) if offset is None else f"{expected.partition} at offset {offset}"
+            )
+        elif has_not_fetched(expected) and not expected.consumer.member_id:
             # Tests and monitors only look at the offsets, and no broker can tell them from a consumer with assign().
-            queries[claim.group, claim.consumer.client_id].append(str(claim.partition))
+            queries[expected.group, expected.consumer.client_id].append(str(expected.partition))
     lines = [_describe_start(start, names) for start, names in places.items()]
     for (group, client_id), names in queries.items():
         fact = f"{client_id} asked for the group's offsets, but has not fetched"
@@ -54,14 +58,17 @@ def describe_group_starts(starts: Sequence[Claim]) -> list[str]:
     return lines
 
 
-def _find_start(claim: Claim) -> tuple[Offset | None, _Start]:
+def _find_start(expected: ExpectedFetch) -> tuple[Offset | None, _Start]:
     """Return the offset at which a group began, or None if namesakes leave that open, and how it got there."""
-    assert claim.question is not None
-    start = _Start(claim.group, bool(claim.consumer.member_id), None, claim.question.offset)
-    takers = [(claim.takers[each].offset, claim.takers[each].origin) for each in claim.possible_takers()]
-    if not claim.is_met() or any(each != takers[0] for each in takers):
+    assert expected.offset_request is not None
+    start = _Start(expected.group, bool(expected.consumer.member_id), None, expected.offset_request.offset)
+    started_fetchers = [
+        (expected.started_fetchers[each].offset, expected.started_fetchers[each].origin)
+        for each in expected.possible_fetchers()
+    ]
+    if not expected.is_met() or any(each != started_fetchers[0] for each in started_fetchers):
         return None, start
-    offset, origin = takers[0]
+    offset, origin = started_fetchers[0]
     if offset == start.committed:
         return offset, start._replace(origin="committed", committed=None)
     return offset, start._replace(origin=origin)

@@ -14,9 +14,9 @@ from typing import Literal, NamedTuple
 from minikafka.advice.reasons import DepartureReason
 from minikafka.broker.clients.group_history import GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
-from minikafka.broker.clients.handovers import Handover, Tenure
+from minikafka.broker.clients.handovers import Handover, MemberLifetime
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.broker.clients.record_sets import Piece, ReadBudget, RecordSet, offsets_in_log, readable_records
-from minikafka.broker.clients.trail import Trail
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.log_sample import LogSample
 from minikafka.cluster.views.replica_reading import CommittedLog
@@ -35,7 +35,7 @@ class GroupPartition(NamedTuple):
     """A group's progress in a partition that exists."""
 
     progress: GroupProgress
-    trails: Sequence[Trail]
+    hypotheses: Sequence[Hypothesis]
     log: CommittedLog | None
 
 
@@ -61,11 +61,11 @@ class AbortedReads(NamedTuple):
     is_complete: bool
 
 
-def reason_of_departure(tenure: Tenure, now_ms: int) -> DepartureReason | None:
+def reason_of_departure(lifetime: MemberLifetime, now_ms: int) -> DepartureReason | None:
     """Return why a member has dropped out; None if it is still a member, or has left in good order."""
-    if tenure.departure == "left":
-        return "slow" if tenure.has_exceeded_poll_interval(now_ms) else None
-    return tenure.departure
+    if lifetime.departure == "left":
+        return "slow" if lifetime.has_exceeded_poll_interval(now_ms) else None
+    return lifetime.departure
 
 
 def find_repeat_reasons(brokers: Brokers, partition: TopicPartition) -> list[RepeatReason]:
@@ -105,7 +105,7 @@ class RepeatedDeliveries:
         for (topic_id, number), progress in list(group.progress.items()):
             if topic_id in image.topic_names and image.partition(progress.partition) is not None:
                 (log,) = self._brokers.logs.of_partitions(progress.partition.topic, [number])
-                yield GroupPartition(progress, self._brokers.clients.ledger.trails_of(progress), log)
+                yield GroupPartition(progress, self._brokers.clients.ledger.hypotheses_of(progress), log)
 
     # --- handovers ---
 
@@ -116,10 +116,10 @@ class RepeatedDeliveries:
 
     def _repeats_by_reason(self, partitions: Sequence[GroupPartition]) -> dict[RepeatReason, list[Repeat]]:
         repeats: defaultdict[RepeatReason, list[Repeat]] = defaultdict(list)
-        for progress, trails, log in partitions:
+        for progress, hypotheses, log in partitions:
             # While it is open which connection is the group's, only what holds in each case counts.
-            for handover in trails[0].handovers:
-                if handover.resent and all(handover in each.handovers for each in trails[1:]):
+            for handover in hypotheses[0].handovers:
+                if handover.resent and all(handover in each.handovers for each in hypotheses[1:]):
                     records = self._without_markers(handover.resent, log)
                     if records and (why := self._find_reason(handover, records, progress)):
                         repeats[why].append(Repeat(progress.partition, handover, records))
@@ -161,12 +161,12 @@ class RepeatedDeliveries:
     def _stalls_of(self, group: Group) -> Iterator[tuple[TopicPartition, Stall]]:
         timed_out = [*repeats for why, repeats in self.repeats[group.name].items() if why in _TIMEOUTS]
         committed = group.committed
-        for progress, trails, log in self.partitions[group.name]:
+        for progress, hypotheses, log in self.partitions[group.name]:
             partition = progress.partition
-            record = _find_next_record(committed.get(partition), trails[0], log)
+            record = _find_next_record(committed.get(partition), hypotheses[0], log)
             if record is None or any(each.partition == partition and record[0] in each.records for each in timed_out):
                 continue
-            times = min(_count_deliveries(trail, record) for trail in trails)
+            times = min(_count_deliveries(hypothesis, record) for hypothesis in hypotheses)
             if times >= STUCK_DELIVERIES:
                 yield partition, Stall(record[0], times)
 
@@ -175,14 +175,16 @@ class RepeatedDeliveries:
     def aborted_reads(self, group: str) -> AbortedReads:
         """Return the aborted records that a group was sent while it read with read_uncommitted."""
         aborted: list[tuple[TopicPartition, range]] = []
-        for progress, trails, log in self.partitions[group]:
+        for progress, hypotheses, log in self.partitions[group]:
             if log is None or log.log is None or not log.log.producers.transactions.aborted:
                 continue
             transactions = log.log.producers.transactions.aborted
-            start = max(min(each.first_offset for each in transactions), *(each.uncommitted_from for each in trails))
+            start = max(
+                min(each.first_offset for each in transactions), *(each.uncommitted_from for each in hypotheses)
+            )
             sent = RecordSet() if start == inf else offsets_in_log(log.log, int(start), transactions[-1].last_offset)
-            for trail in trails:
-                sent &= trail.sent
+            for hypothesis in hypotheses:
+                sent &= hypothesis.sent
             aborted += [
                 (progress.partition, range(max(first, batch.base_offset), min(end, batch.next_offset)))
                 for first, end, _ in sent
@@ -193,23 +195,23 @@ class RepeatedDeliveries:
 
 def _has_left_out_last_record(partition: GroupPartition) -> bool:
     """Return True if the latest member has committed or departed, and only its last record is not committed."""
-    progress, (trail, *_), _ = partition
-    if trail.reading is None or trail.tenure is None:
+    progress, (hypothesis, *_), _ = partition
+    if hypothesis.fetcher is None or hypothesis.lifetime is None:
         return False
     # Sarama sends no commit that would change nothing.
-    has_finished = progress.committer.tenure is trail.tenure or trail.tenure.departure is not None
-    return has_finished and progress.committed == trail.reading.records_end - 1
+    has_finished = progress.committer.lifetime is hypothesis.lifetime or hypothesis.lifetime.departure is not None
+    return has_finished and progress.committed == hypothesis.fetcher.records_end - 1
 
 
-def _find_next_record(committed: Offset | None, trail: Trail, log: CommittedLog | None) -> Piece | None:
+def _find_next_record(committed: Offset | None, hypothesis: Hypothesis, log: CommittedLog | None) -> Piece | None:
     """Return the first record that a group's latest consumer was sent, and that its offset has not passed.
 
     Return None if there is no such record, or if the group cannot be stuck at it.
     """
-    latest = next((each for each in reversed(trail.stints) if each.sent), None)
+    latest = next((each for each in reversed(hypothesis.delivery_periods) if each.sent), None)
     if log is None or log.log is None or latest is None:
         return None
-    if len(trail.stints) == 1 and not any(each.runs for each in latest.readings):
+    if len(hypothesis.delivery_periods) == 1 and not any(each.runs for each in latest.fetchers):
         return None  # it was sent nothing twice, so a large group does not cost a read in each partition
     sent = sorted(latest.sent.between(max(committed or 0, log.start), log.end))
     if not sent:
@@ -219,16 +221,16 @@ def _find_next_record(committed: Offset | None, trail: Trail, log: CommittedLog 
     return next(((start, start + 1, epoch) for start, end, epoch in pieces if start < end), None)
 
 
-def _count_deliveries(trail: Trail, record: Piece) -> int:
+def _count_deliveries(hypothesis: Hypothesis, record: Piece) -> int:
     """Return how often a group was sent a record since its offset last went back.
 
     A member that gets its own partition back in a rebalance counts once.
     """
-    last = trail.stints[-1] if trail.stints else None
-    if last is None or (last.rewind is None and not trail.confirmed.gaps_within(*record)):
+    last = hypothesis.delivery_periods[-1] if hypothesis.delivery_periods else None
+    if last is None or (last.rewind is None and not hypothesis.confirmed.gaps_within(*record)):
         return 0  # the group has committed it, and its offset has expired since
-    stints = takewhile(lambda each: each.rewind is last.rewind, reversed(trail.stints))
-    sent = [each for each in stints if not each.sent.gaps_within(*record)]
+    delivery_periods = takewhile(lambda each: each.rewind is last.rewind, reversed(hypothesis.delivery_periods))
+    sent = [each for each in delivery_periods if not each.sent.gaps_within(*record)]
     rebalances = sum(each.follows_rebalance for each in sent)
-    runs = [sum(run.times for run in each.all_runs() if run.start == record[0]) for each in last.readings]
+    runs = [sum(run.times for run in each.all_runs() if run.start == record[0]) for each in last.fetchers]
     return max([len(sent), *runs]) - rebalances

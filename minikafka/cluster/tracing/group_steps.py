@@ -5,8 +5,8 @@ from contextlib import suppress
 from string.templatelib import Template
 from typing import NamedTuple
 
+from minikafka.broker.clients.delivery_periods import DeliveryPeriod
 from minikafka.broker.clients.group_progress import GroupProgress
-from minikafka.broker.clients.stints import Stint
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.findings.sentences import Client, Member
 from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX
@@ -66,7 +66,7 @@ class GroupSteps:
         piece = match.record.offset, match.record.offset + 1, match.epoch
         readers = (
             Client(each.connection.client_id)
-            for each in self._ledger.unowned_readings(match.topic_id, match.partition.partition)
+            for each in self._ledger.unowned_fetchers(match.topic_id, match.partition.partition)
             if not (each.sent().gaps_within(*piece) or (is_aborted and each.connection.is_read_committed))
         )
         return list(dict.fromkeys(readers))
@@ -77,16 +77,20 @@ class GroupSteps:
         if group is not None and group.kind == "share":
             yield t"share group {name} reads its topic, but the cluster does not follow the records of share groups"
             return
-        trails = [] if progress is None else self._ledger.trails_of(progress)
+        hypotheses = [] if progress is None else self._ledger.hypotheses_of(progress)
         answers = [
-            [stint for stint in trail.stints if _was_sent(stint, match, is_aborted=state == "aborted")]
-            for trail in trails
+            [
+                delivery_period
+                for delivery_period in hypothesis.delivery_periods
+                if _was_sent(delivery_period, match, is_aborted=state == "aborted")
+            ]
+            for hypothesis in hypotheses
         ]
         is_given_up = self._ledger.groups[name].is_given_up
         may_be_reset = progress is not None and any(offset in each for each in progress.offsets_of_possible_resets())
         deliveries = list(self._describe_deliveries(name, answers, is_doubtful=is_given_up or may_be_reset))
         yield from deliveries
-        is_unseen = is_given_up or any(offset < each.known_from for each in trails)
+        is_unseen = is_given_up or any(offset < each.known_from for each in hypotheses)
         if is_unseen and not deliveries:
             yield t"the cluster has no history of what it has sent to group {name} at this offset"
         if match.loss is not None and offset < match.loss[1].commits.get(name, 0):
@@ -124,59 +128,70 @@ class GroupSteps:
         return self._facts[name]
 
     def _describe_deliveries(
-        self, name: str, answers: Sequence[Sequence[Stint]], *, is_doubtful: bool
+        self, name: str, answers: Sequence[Sequence[DeliveryPeriod]], *, is_doubtful: bool
     ) -> Iterator[Template]:
-        """Describe the stints of all possible trails. One is certain if each trail has it."""
-        stints = max(answers, key=len, default=())
-        others = {_receiver_of(stint): stint for answer in answers for stint in answer}
-        stints = [*stints, *(stint for own, stint in others.items() if own not in map(_receiver_of, stints))]
+        """Describe the delivery periods of all possible hypotheses. One is certain if each hypothesis has it."""
+        delivery_periods = max(answers, key=len, default=())
+        others = {_receiver_of(delivery_period): delivery_period for answer in answers for delivery_period in answer}
+        delivery_periods = [
+            *delivery_periods,
+            *(
+                delivery_period
+                for own, delivery_period in others.items()
+                if own not in map(_receiver_of, delivery_periods)
+            ),
+        ]
         is_repeat = False
-        for index, (stint, following) in enumerate(zip(stints, [*stints[1:], None], strict=False)):
-            receiver = _receiver_of(stint)
-            times = sum(_receiver_of(each) == receiver for each in stints[: index + 1])
+        for index, (delivery_period, following) in enumerate(
+            zip(delivery_periods, [*delivery_periods[1:], None], strict=False)
+        ):
+            receiver = _receiver_of(delivery_period)
+            times = sum(_receiver_of(each) == receiver for each in delivery_periods[: index + 1])
             is_sure = not is_doubtful and all(
                 sum(_receiver_of(each) == receiver for each in own) >= times for own in answers
             )
-            step = (
-                t"{'sent' if is_sure else 'may have been sent'}{' again' * is_repeat} to group {name}, {_name(stint)}"
-            )
-            if is_repeat and stint.has_sought:
+            step = t"{'sent' if is_sure else 'may have been sent'}{' again' * is_repeat} to group {name}, {_name(delivery_period)}"
+            if is_repeat and delivery_period.has_sought:
                 step += t", which went back behind the committed offset"
-            elif is_repeat and stint.follows_rebalance:
+            elif is_repeat and delivery_period.follows_rebalance:
                 step += t", which had not committed it before a rebalance"
-            elif is_repeat and stint.rewind is not None:
-                step += t", after {state_rewind(stint.rewind)}"
+            elif is_repeat and delivery_period.rewind is not None:
+                step += t", after {state_rewind(delivery_period.rewind)}"
             yield step if is_sure else t"{step}; several connections have its client id"
-            if is_sure and following is not None and (departure := self._describe_departure(stint, following)):
+            if (
+                is_sure
+                and following is not None
+                and (departure := self._describe_departure(delivery_period, following))
+            ):
                 yield departure
             is_repeat |= is_sure
 
-    def _describe_departure(self, stint: Stint, following: Stint) -> Template | None:
-        tenure = stint.tenure
-        if tenure is None or following.tenure is tenure or following.rewind is not None or following.has_sought:
+    def _describe_departure(self, delivery_period: DeliveryPeriod, following: DeliveryPeriod) -> Template | None:
+        lifetime = delivery_period.lifetime
+        if lifetime is None or following.lifetime is lifetime or following.rewind is not None or following.has_sought:
             return None
-        if tenure.departure is None or tenure.departed_ms > following.began_ms:
-            return t"{_name(stint)} lost the partition before it had committed the record"
-        reason = reason_of_departure(tenure, self._brokers.hosting.clock.unadvanced_monotonic_ms())
+        if lifetime.departure is None or lifetime.departed_ms > following.began_ms:
+            return t"{_name(delivery_period)} lost the partition before it had committed the record"
+        reason = reason_of_departure(lifetime, self._brokers.hosting.clock.unadvanced_monotonic_ms())
         if reason is None:
-            return t"{_name(stint)} left the group before it had committed the record"
-        return t"{_name(stint)} {state_departure(reason, tenure)}; it had not committed the record"
+            return t"{_name(delivery_period)} left the group before it had committed the record"
+        return t"{_name(delivery_period)} {state_departure(reason, lifetime)}; it had not committed the record"
 
 
-def _was_sent(stint: Stint, match: Match, *, is_aborted: bool) -> bool:
-    if is_aborted and stint.readings and stint.readings[-1].connection.is_read_committed:
+def _was_sent(delivery_period: DeliveryPeriod, match: Match, *, is_aborted: bool) -> bool:
+    if is_aborted and delivery_period.fetchers and delivery_period.fetchers[-1].connection.is_read_committed:
         return False  # the client drops it
-    return not stint.sent.gaps_within(match.record.offset, match.record.offset + 1, match.epoch)
+    return not delivery_period.sent.gaps_within(match.record.offset, match.record.offset + 1, match.epoch)
 
 
-def _receiver_of(stint: Stint) -> Member | Client | None:
-    if stint.tenure is not None:
-        return Member(stint.tenure.client_id, stint.tenure.member_id)
-    return None if stint.consumer is None else Client(stint.consumer.client_id)
+def _receiver_of(delivery_period: DeliveryPeriod) -> Member | Client | None:
+    if delivery_period.lifetime is not None:
+        return Member(delivery_period.lifetime.client_id, delivery_period.lifetime.member_id)
+    return None if delivery_period.consumer is None else Client(delivery_period.consumer.client_id)
 
 
-def _name(stint: Stint) -> Template:
-    receiver = _receiver_of(stint)
+def _name(delivery_period: DeliveryPeriod) -> Template:
+    receiver = _receiver_of(delivery_period)
     return t"member {receiver}" if isinstance(receiver, Member) else t"{receiver or 'an unknown member'}"
 
 

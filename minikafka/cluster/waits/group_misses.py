@@ -31,7 +31,7 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
             topics = {key.topic for key in offsets}
             # A consumer with `assign()` can seek in one partition, and ask for its offsets only in the others.
             for each in () if known is None or group.protocol_type else known.progress.values():
-                if (each.claim or (known and known.is_given_up)) and each.partition.topic in topics:
+                if (each.expected_fetch or (known and known.is_given_up)) and each.partition.topic in topics:
                     offsets.setdefault(each.partition, None)
             return MissFinder(brokers, name, offsets, bytes_max).misses()
         has_coordinator = True
@@ -42,7 +42,7 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
         each.partition: None if has_coordinator else each.committed
         for each in ([] if known is None else known.progress.values())
         if each.committed is not None
-        or each.claim
+        or each.expected_fetch
         or (known and (known.is_given_up or each.partition.topic in known.subscriptions))
     }
     if (

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from minikafka.broker.clients.connections import Consumer
 from minikafka.broker.clients.group_history import GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
-from minikafka.broker.clients.trail import Trail
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.missed.miss_finder import REPORT_BYTES_MAX, MissFinder
 from minikafka.cluster.views.replica_reading import CommittedLog
@@ -87,38 +87,38 @@ class GroupWorkReader:
 
     def _reading_of(self, progress: GroupProgress) -> _GroupReading:
         """Return the most that the group has to commit under any matching of connections."""
-        trails = self._ledger.trails_of(progress)
-        positioned = self._positioned(progress, trails)
-        starts = {each.next_unconfirmed if each in positioned else None for each in trails}
-        isolations = {each.reading.connection.is_read_committed for each in positioned or trails if each.reading}
+        hypotheses = self._ledger.hypotheses_of(progress)
+        positioned = self._positioned(progress, hypotheses)
+        starts = {each.next_unconfirmed if each in positioned else None for each in hypotheses}
+        isolations = {each.fetcher.connection.is_read_committed for each in positioned or hypotheses if each.fetcher}
         start = self._start_of_successor(progress)
         if start is None and None not in starts:
-            start = min(each.next_unconfirmed for each in trails)
+            start = min(each.next_unconfirmed for each in hypotheses)
         is_open = len(starts) > 1 or len(isolations) > 1
-        client_id = next((each.consumer.client_id for each in trails if each.consumer and is_open), None)
+        client_id = next((each.consumer.client_id for each in hypotheses if each.consumer and is_open), None)
         return _GroupReading(start, False in isolations, client_id)
 
-    def _positioned(self, progress: GroupProgress, trails: list[Trail]) -> list[Trail]:
-        """Return those trails whose consumer is not about to choose a position."""
+    def _positioned(self, progress: GroupProgress, hypotheses: list[Hypothesis]) -> list[Hypothesis]:
+        """Return those hypotheses whose consumer is not about to choose a position."""
         if self._group.members and not self._group.is_stable:
             return []
         asked = progress.asked
-        is_choosing = asked is not None and not asked.takers and asked.consumer.connection.is_open
+        is_choosing = asked is not None and not asked.started_fetchers and asked.consumer.connection.is_open
         since_ms = max(self._history.changed_ms, asked.at_ms if asked and is_choosing else -1)
-        return [each for each in trails if each.has_position and each.fetched_ms >= since_ms]
+        return [each for each in hypotheses if each.has_position and each.fetched_ms >= since_ms]
 
     def _start_of_successor(self, progress: GroupProgress) -> Offset | None:
         """Return where a consumer that chooses its own offsets may have begun again after a restart.
 
         It asks its coordinator nothing, so only its client id ties it to the group until it commits.
         """
-        trails = self._ledger.trails_of(progress)
-        if self._group.protocol_type or progress.asked is not None or any(each.is_running for each in trails):
+        hypotheses = self._ledger.hypotheses_of(progress)
+        if self._group.protocol_type or progress.asked is not None or any(each.is_running for each in hypotheses):
             return None
         starts = (
             each.first_offset
-            for former in (trail.reading for trail in trails if trail.reading is not None)
-            for each in self._ledger.unowned_readings(former.topic_id, progress.partition.partition)
+            for former in (hypothesis.fetcher for hypothesis in hypotheses if hypothesis.fetcher is not None)
+            for each in self._ledger.unowned_fetchers(former.topic_id, progress.partition.partition)
             if each.connection.is_open and each.connection.client_id == former.connection.client_id
             if former.last_fetch_ms <= each.connection.opened_ms
         )
@@ -153,16 +153,16 @@ class GroupWorkReader:
 
     def _asked_partitions(self, consumer: Consumer) -> Iterator[TopicPartition]:
         """Yield the partitions whose offsets a consumer has asked for. A tool neither commits nor fetches then."""
-        may_read_all = consumer.first_commit_ms is not None or consumer.is_lost_in_crowd
-        return (key for key in consumer.asked_ms if may_read_all or any(consumer.readings_of(key)))
+        may_read_all = consumer.first_commit_ms is not None or consumer.is_given_up
+        return (key for key in consumer.asked_ms if may_read_all or any(consumer.fetchers_of(key)))
 
     def _fetched_partitions(self, consumer: Consumer) -> Iterator[TopicPartition]:
         """Yield what a consumer that chooses its own offsets has fetched, in the topics of the group's commits."""
         topics = self._brokers.view.image().topics
         for name in dict.fromkeys(key.topic for key in self._committed if key.topic in topics):
             for number in range(len(topics[name].partitions) if consumer.first_commit_ms is not None else 0):
-                unowned = (each.connection for each in self._ledger.unowned_readings(topics[name].topic_id, number))
-                if any(consumer.readings_of(partition := TopicPartition(name, number))) or any(
+                unowned = (each.connection for each in self._ledger.unowned_fetchers(topics[name].topic_id, number))
+                if any(consumer.fetchers_of(partition := TopicPartition(name, number))) or any(
                     each.client_id == consumer.client_id and each.closed_ms >= (consumer.first_commit_ms or 0)
                     for each in unowned
                 ):

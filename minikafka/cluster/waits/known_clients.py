@@ -10,8 +10,8 @@ from functools import cache, cached_property, lru_cache
 from itertools import chain
 from math import inf
 
-from minikafka.broker.clients.claim_table import HOLD_MS
 from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, PartitionFetch
+from minikafka.broker.clients.expected_fetch_table import HOLD_MS
 from minikafka.broker.clients.group_history import KnownMember
 from minikafka.broker.net.connection_log import ConnectionRecord, was_closed_by_client
 from minikafka.cluster.brokers import Brokers
@@ -183,36 +183,38 @@ class KnownClients:
 
         That is so if there are as many connections as consumers with its client id, or if `HOLD_MS` has passed.
         """
-        claims = self.history.ledger.claims
-        claim = claims.claim_of(consumer, partition) if consumer is not None and consumer.is_lost_in_crowd else None
-        if claim is None or claim.is_held:
+        expected_fetches = self.history.ledger.expected_fetches
+        expected = (
+            expected_fetches.current(consumer, partition) if consumer is not None and consumer.is_given_up else None
+        )
+        if expected is None or expected.is_held:
             return False
-        client_id = claim.consumer.client_id
+        client_id = expected.consumer.client_id
         count = sum(each.connection.client_id == client_id for each in self._fetches.get(partition, ()))
-        needed = len(claims.namesake_claims(partition, client_id, self._now_ms))
-        return count >= needed or claim.at_ms + HOLD_MS <= self._now_ms
+        needed = len(expected_fetches.of_namesakes(partition, client_id, self._now_ms))
+        return count >= needed or expected.at_ms + HOLD_MS <= self._now_ms
 
     def _may_prove(self, fetch: PartitionFetch, name: str) -> bool:
         """Return True if a fetch is the group's, or may be so while no other connection is expected."""
         connection = fetch.connection
-        claims = [
-            claim
+        expected_fetches = [
+            expected
             for each in connection.owners_in(name)
             # A member can still fetch a partition that another one has got.
-            if (claim := self.history.ledger.claims.claim_of(each, fetch.partition))
+            if (expected := self.history.ledger.expected_fetches.current(each, fetch.partition))
             or not (each.is_member and each.is_assigned)
         ]
-        if not claims:
+        if not expected_fetches:
             return False
-        claim = claims[-1]
-        if claim is None or claim.at_ms + HOLD_MS <= self._now_ms:
+        expected = expected_fetches[-1]
+        if expected is None or expected.at_ms + HOLD_MS <= self._now_ms:
             return True
         if connection.consumer is None:
-            return claim.is_met()
-        if not (claim.is_weak and claim.question and claim.has_presumed_takers()):
+            return expected.is_met()
+        if not (expected.is_weak and expected.offset_request and expected.has_presumed_fetchers()):
             return True
         # It has not begun where the consumer's offset said. So the consumer has sought, or is yet to come.
-        return claim.at_ms + LOOKUP_MS <= self._now_ms and not self._is_namesake_about_to_fetch(connection)
+        return expected.at_ms + LOOKUP_MS <= self._now_ms and not self._is_namesake_about_to_fetch(connection)
 
     def _is_namesake_about_to_fetch(self, connection: ClientConnection) -> bool:
         """Return True if another connection with this client id looks up offsets at the same broker."""

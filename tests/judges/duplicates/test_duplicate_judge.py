@@ -2,7 +2,7 @@
 
 import pytest
 
-from minikafka.broker.clients import refusals, stints
+from minikafka.broker.clients import delivery_periods, refusals
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.cluster.duplicates import finder
 from minikafka.cluster.reports.repeated_delivery import RepeatedDeliveries
@@ -35,7 +35,7 @@ PLANTED_BUGS = {
         "_find_reason",
         blame_the_poll_interval,
     ),
-    "the first member keeps its stint": ("is not named", stints, "_is_same", lambda *_: True),
+    "the first member keeps its stint": ("is not named", delivery_periods, "_is_same", lambda *_: True),
     "no batch is overtaken": ("lacks the cause 'overtaken'", refusals.Refusals, "on_stored", lambda *_: []),
 }
 """A part of what the judge must report, and what replaces a function."""

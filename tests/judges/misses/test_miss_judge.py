@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.broker.clients import jumps
 from minikafka.broker.clients.group_ledger import GroupLedger
-from minikafka.broker.clients.trail import Trail
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.cluster.missed.miss_finder import MissFinder
 from tests.judges.misses.runs import run_on_sockets, simulate
 
@@ -21,7 +21,7 @@ SEEDS += (2367, 2445, 2566, 2589, 2627, 2628, 3099, 3398, 3993, 5481, 6298, 6928
 PLANTED_BUGS = {
     "deletions are not noted": ("not listed", GroupLedger, "on_deleting", lambda *_: None),
     "every skip is a seek": ("wrong reason", jumps, "reason_of", lambda jump: "seek"),
-    "a commit confirms nothing": ("was received", Trail, "confirm", lambda *_: None),
+    "a commit confirms nothing": ("was received", Hypothesis, "confirm", lambda *_: None),
     "markers count as records": (
         "no readable record",
         MissFinder,

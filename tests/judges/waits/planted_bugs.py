@@ -8,7 +8,7 @@ from functools import cached_property
 from textwrap import dedent
 from typing import Any
 
-from minikafka.broker.clients.trail import Trail
+from minikafka.broker.clients.hypothesis import Hypothesis
 from minikafka.cluster.missed.miss_finder import MissFinder
 from minikafka.cluster.missed.partition_gaps import PartitionGaps
 from minikafka.cluster.waits import group_work, observed_cluster
@@ -40,9 +40,9 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
     "nothing-need-be-consumed": (MissFinder, "_is_excused", "self._has_consumed", "True"),
     "committed-skip-counts": (PartitionGaps, "gaps", "(below - again) | skipped", "skipped"),
     "first-start-is-not-excused": (MissFinder, "_is_excused", "self._has_consumed", "False"),
-    "own-fetch-does-not-count": (KnownClients, "_may_prove", "if not claims:", "if True:"),
+    "own-fetch-does-not-count": (KnownClients, "_may_prove", "if not expected_fetches:", "if True:"),
     "skip-is-silent": (Consumption, "__call__", "if self._allow_missed else", "if True else"),
-    "start-overrules-a-reset": (Trail, "reset", "move.offset), now_ms", "move.offset), self.reset_ms"),
+    "start-overrules-a-reset": (Hypothesis, "reset", "move.offset), now_ms", "move.offset), self.reset_ms"),
     "own-reader-adds-its-topic": (GroupWorkReader, "_has_committed", "consumer.first_commit_ms is not None", "True"),
     "working-member-is-not-reading": (KnownClients, "_ends_of_work_ms", "return ends", "return {}"),
     "share-group-has-no-topics": (KnownClients, "subscriptions", "read_subscriptions(self._groups, group)", "{}"),

@@ -54,11 +54,13 @@ def _expired_offsets(facts: Facts) -> Iterator[Finding]:
         name = event.group or ""
         missed = facts.misses[name].certain if name in facts.misses else []
         harmed = {(each.topic, each.partition) for each in missed}
-        for claim in facts.starts:
-            is_affected = claim.group == name and claim.partition in event.partitions
-            if not is_affected or claim.question is None or claim.question.offset is not None:
+        for expected in facts.starts:
+            is_affected = expected.group == name and expected.partition in event.partitions
+            if not is_affected or expected.offset_request is None or expected.offset_request.offset is not None:
                 continue
-            readings = (each for each in claim.possible_takers() if claim.takers[each].origin == "earliest")
-            if claim.partition in harmed or any(any(each.all_runs()) for each in readings):
+            fetchers = (
+                each for each in expected.possible_fetchers() if expected.started_fetchers[each].origin == "earliest"
+            )
+            if expected.partition in harmed or any(any(each.all_runs()) for each in fetchers):
                 yield Finding(t"{event}", (Advice(cures.LONGER_OFFSET_RETENTION),), (name,))
                 break

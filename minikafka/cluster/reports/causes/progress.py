@@ -202,11 +202,11 @@ def _abandoned_group(facts: Facts) -> Iterator[Finding]:
         if group.members or not former or not group.protocol_type or not (lag := _lag_in(group, group.offsets)):
             continue
         consumer = max(former, key=lambda member: member.last_request).consumer
-        tenure = None if consumer is None else consumer.tenure
-        if tenure is not None and (reason := reason_of_departure(tenure, facts.steady_ms)):
+        lifetime = None if consumer is None else consumer.lifetime
+        if lifetime is not None and (reason := reason_of_departure(lifetime, facts.steady_ms)):
             yield Finding(
                 t"group {group.name} has no members, and a lag of {lag}: its last member "
-                t"{Member(tenure.client_id, tenure.member_id)} {state_departure(reason, tenure)}",
+                t"{Member(lifetime.client_id, lifetime.member_id)} {state_departure(reason, lifetime)}",
                 groups=(group.name,),
             )
 
@@ -214,18 +214,18 @@ def _abandoned_group(facts: Facts) -> Iterator[Finding]:
 @rule("no-fetch", "A member has asked for its group's offset in a partition with records, but has not fetched them.")
 def _no_fetch(facts: Facts) -> Iterator[Finding]:
     places: defaultdict[tuple[str, Member], list[TopicPartition]] = defaultdict(list)
-    for claim in facts.starts:
-        group, consumer = facts.groups.get(claim.group), claim.consumer
-        if group is None or not consumer.member_id or not has_not_fetched(claim):
+    for expected in facts.starts:
+        group, consumer = facts.groups.get(expected.group), expected.consumer
+        if group is None or not consumer.member_id or not has_not_fetched(expected):
             continue
         # A member that has ended before its first fetch does no harm if another has read the partition.
         is_read = any(
-            each.progress.partition == claim.partition and any(trail.sent for trail in each.trails)
-            for each in facts.deliveries.partitions.get(claim.group, ())
+            each.progress.partition == expected.partition and any(hypothesis.sent for hypothesis in each.hypotheses)
+            for each in facts.deliveries.partitions.get(expected.group, ())
         )
-        is_holder = consumer.is_member and claim.partition in group.assignment.get(consumer.member_id, ())
-        if (is_holder or not is_read) and _lag_in(group, [claim.partition]):
-            places[claim.group, Member(consumer.client_id, consumer.member_id)].append(claim.partition)
+        is_holder = consumer.is_member and expected.partition in group.assignment.get(consumer.member_id, ())
+        if (is_holder or not is_read) and _lag_in(group, [expected.partition]):
+            places[expected.group, Member(consumer.client_id, consumer.member_id)].append(expected.partition)
     for (name, member), partitions in places.items():
         yield Finding(
             t"group {name}: member {member} has asked for the group's offsets in {partitions}, but has not fetched. "

@@ -6,7 +6,7 @@ from string.templatelib import Template
 
 from minikafka.advice import cures
 from minikafka.advice.reasons import DEPARTURES, DepartureReason
-from minikafka.broker.clients.handovers import Tenure
+from minikafka.broker.clients.handovers import MemberLifetime
 from minikafka.cluster.findings.finding import Advice, Finding, Level, rule
 from minikafka.cluster.findings.sentences import Client, Member, Records
 from minikafka.cluster.reports.departure_words import state_departure, state_rewind
@@ -23,8 +23,8 @@ def _find_repeats(facts: Facts, reason: RepeatReason) -> Iterator[tuple[str, Seq
             yield group, repeats
 
 
-def _name_members(tenures: Iterable[Tenure], *, each: bool = False) -> Template:
-    members = list(dict.fromkeys(Member(tenure.client_id, tenure.member_id) for tenure in tenures))
+def _name_members(tenures: Iterable[MemberLifetime], *, each: bool = False) -> Template:
+    members = list(dict.fromkeys(Member(lifetime.client_id, lifetime.member_id) for lifetime in tenures))
     return t"member {members}" if len(members) == 1 else t"{'each of ' * each}members {members}"
 
 
@@ -199,8 +199,10 @@ def _aborted(facts: Facts) -> Iterator[Finding]:
         records, is_complete = facts.deliveries.aborted_reads(group)
         if records:
             count = sum(len(offsets) for _, offsets in records)
-            trails = (*each.trails for each in partitions)
-            reader = next((trail.reading.connection for trail in trails if trail.reading is not None), None)
+            hypotheses = (*each.hypotheses for each in partitions)
+            reader = next(
+                (hypothesis.fetcher.connection for hypothesis in hypotheses if hypothesis.fetcher is not None), None
+            )
             program = facts.program_of(None) if reader is None else facts.program_of(reader.client_id, reader.id)
             yield Finding(
                 t"group {group} reads with read_uncommitted, and was sent {'' if is_complete else 'at least '}"
@@ -217,8 +219,8 @@ def _refetch(facts: Facts) -> Iterator[Finding]:
     for connection in facts.connections:
         consumer = connection.facts.consumer
         reader = (connection.client_id, connection.id) if consumer is None else consumer.group
-        for partition, reading in connection.readings.items():
-            for run in reading.all_runs():
+        for partition, fetcher in connection.fetchers.items():
+            for run in fetcher.all_runs():
                 starts[reader, partition, run.start] += run.times
     for (reader, partition, offset), times in starts.most_common(1):
         is_stuck = isinstance(reader, str) and partition in facts.deliveries.stalls.get(reader, {})

@@ -7,7 +7,7 @@ import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 
 from minikafka import KafkaError, sim
-from minikafka.broker.clients.stints import STINTS_MAX
+from minikafka.broker.clients.delivery_periods import DELIVERY_PERIODS_MAX
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.tracing.trace_text import trace_text
 from minikafka.core.base.steps import run_to_completion
@@ -130,12 +130,14 @@ async def test_repeat_counts_after_a_handover_or_a_rewind_but_not_after_a_pause(
 @simulated
 async def test_members_beyond_the_limit_are_unknown(s):
     await s.cluster.produce("orders", "tea", partition=0)
-    for number in range(STINTS_MAX + 2):
+    for number in range(DELIVERY_PERIODS_MAX + 2):
         async with consumer(s, f"worker-{number}") as member:
             await member.getone()
     text = s.cluster.trace("tea")
     assert "sent to group billing, an unknown member" in text
-    assert [name for _, name in deliveries(text)[1:]] == [f"worker-{each}" for each in range(3, STINTS_MAX + 2)]
+    assert [name for _, name in deliveries(text)[1:]] == [
+        f"worker-{each}" for each in range(3, DELIVERY_PERIODS_MAX + 2)
+    ]
 
 
 @simulated

@@ -17,10 +17,10 @@ def all_largest(candidates):
 def test_largest_matchings_agrees_with_a_brute_force_search():
     draws = Random(0)
     for _ in range(500):
-        candidates = {seat: draws.sample(range(5), draws.randint(0, 3)) for seat in "abcde"[: draws.randint(0, 5)]}
+        candidates = {slot: draws.sample(range(5), draws.randint(0, 3)) for slot in "abcde"[: draws.randint(0, 5)]}
         matchings = all_largest(candidates)
         assert largest_matchings(candidates) == (
             set().union(*matchings),
-            {seat for each in matchings for seat in candidates.keys() - dict(each)},
+            {slot for each in matchings for slot in candidates.keys() - dict(each)},
             set.intersection(*({taken for _, taken in each} for each in matchings)),
         ), candidates

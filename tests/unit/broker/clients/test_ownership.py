@@ -5,8 +5,8 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.broker.clients.claims import Question
 from minikafka.broker.clients.connections import ClientConnection, Consumer, Lookup
+from minikafka.broker.clients.expected_fetch import OffsetRequest
 from minikafka.broker.clients.fetch_follower import FetchFollower
 from minikafka.broker.clients.group_ledger import GroupLedger
 from minikafka.broker.clients.guard import Guard
@@ -23,8 +23,8 @@ def connect(now_ms):
 
 
 def assign(ledger, member, now_ms):
-    ledger.claims.on_assigned(member, [ORDERS], now_ms)
-    ledger.claims.on_asked(member, ORDERS, Question(now_ms, now_ms, TOPIC_ID, None), is_tool=False)
+    ledger.expected_fetches.on_assigned(member, [ORDERS], now_ms)
+    ledger.expected_fetches.on_asked(member, ORDERS, OffsetRequest(now_ms, now_ms, TOPIC_ID, None), is_tool=False)
 
 
 def begin_at_end(ledger, now_ms):
@@ -45,5 +45,5 @@ def test_late_fetch_of_a_revoked_partition_is_attributed_to_the_former_owner_and
 
     assert first in connections[late_ms].owners_in("billing")
     assert second in connections[200].owners_in("billing")
-    for trail in ledger.trails_of(ledger.groups["billing"].progress[TOPIC_ID, 0]):
-        assert [each[:3] for each in explain_jumps(trail.jumps)] == [(0, 3, "latest")]
+    for hypothesis in ledger.hypotheses_of(ledger.groups["billing"].progress[TOPIC_ID, 0]):
+        assert [each[:3] for each in explain_jumps(hypothesis.jumps)] == [(0, 3, "latest")]

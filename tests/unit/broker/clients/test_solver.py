@@ -1,23 +1,23 @@
-"""The owners of connections follow from the candidates of the seats, in whichever order those have come."""
+"""The owners of connections follow from the candidates of the slots, in whichever order those have come."""
 
 from itertools import permutations
 
 import pytest
 
-from minikafka.broker.clients.connections import ClientConnection, Consumer, Seat
-from minikafka.broker.clients.seats import solve
+from minikafka.broker.clients.connections import ClientConnection, ConnectionSlot, Consumer
+from minikafka.broker.clients.solver import solve
 
 
 def owners_after(arrivals):
     """Each arrival is a connection's id and its possible groups. Upper case means that its offset does not fit."""
-    seats, connections = {}, []
+    slots, connections = {}, []
     for number, groups in arrivals:
         connections.append(connection := ClientConnection(number, 1, None, 0))
         for name in groups:
-            if name.lower() not in seats:
-                seats[name.lower()] = Seat(Consumer(name.lower(), ClientConnection(0, 1, None, 0), 0), 1, 0)
-            seats[name.lower()].add(connection, fits=name.islower())
-        solve(list(connection.seats), [connection])
+            if name.lower() not in slots:
+                slots[name.lower()] = ConnectionSlot(Consumer(name.lower(), ClientConnection(0, 1, None, 0), 0), 1, 0)
+            slots[name.lower()].add(connection, fits=name.islower())
+        solve(list(connection.slots), [connection])
     return {each.id: "".join(sorted(each.owners)) + "?" * each.may_have_no_group for each in connections}
 
 

@@ -12,12 +12,19 @@ from typing import Literal
 from msgspec import Struct, field
 from msgspec.structs import replace
 
-from minikafka.broker.clients.claims import Claim, Question
-from minikafka.broker.clients.connections import NO_POSITION, ClientConnection, Consumer, Move, Reading, Seat
-from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, Rewind, Tenure
+from minikafka.broker.clients.connections import (
+    NO_POSITION,
+    ClientConnection,
+    ConnectionSlot,
+    Consumer,
+    Move,
+    PartitionFetcher,
+)
+from minikafka.broker.clients.delivery_periods import DeliveryPeriods
+from minikafka.broker.clients.expected_fetch import ExpectedFetch, OffsetRequest
+from minikafka.broker.clients.handovers import HANDOVERS_MAX, Handover, MemberLifetime, Rewind
 from minikafka.broker.clients.jumps import Jump, JumpKind, Past, StartKind, explain_jumps
 from minikafka.broker.clients.record_sets import RANGES_MAX, Piece, RecordSet
-from minikafka.broker.clients.stints import Stints
 from minikafka.core.base.ids import Offset, ProducerId
 
 type DeletionReason = Literal["retention", "delete-records"]
@@ -25,15 +32,15 @@ type DeletionReason = Literal["retention", "delete-records"]
 _VACANT: frozenset[ClientConnection | None] = frozenset([None])
 
 
-class Trail(Struct, eq=False):
+class Hypothesis(Struct, eq=False):
     """One possible history of a group in a partition.
 
     Attributes:
         start_kind: what its next start without a committed offset is.
-        assumed: for each seat, the connections with which this trail is true; None stands for a vacant seat.
-        claim: the last claim that one of its connections has met.
-        cursors: for each of its readings, the offset up to which the current run has been evaluated.
-        reading: the one that has the position; None without a position.
+        assumed: for each slot, the connections with which this hypothesis is true; None stands for a vacant slot.
+        expected_fetch: the last expected fetch that one of its connections has met.
+        cursors: for each of its fetchers, the offset up to which the current run has been evaluated.
+        fetcher: the one that has the position; None without a position.
         start, end: where the consumer last began or went to, and where it is now.
         lowest, highest: the consumer can commit the offsets between these, including both.
         fetched_ms, reset_ms: the steady times of its last fetch, and of the last reset by a tool.
@@ -44,19 +51,19 @@ class Trail(Struct, eq=False):
         deleted: the records that were not confirmed when they were deleted. The key is None if the group
             had already passed over them.
         known_from: nothing is known below it, because of an earlier run of the cluster or of `forgotten`.
-        tenure: the member that has the position; None for a consumer with `assign()`.
-        stints: which members were sent which of the records.
+        lifetime: the member that has the position; None for a consumer with `assign()`.
+        delivery_periods: which members were sent which of the records.
         sought: from where its consumer has last sought back to, up to where it had been.
         uncommitted_from: the lowest offset since which its connections read with read_uncommitted.
         forgotten: the offsets whose gaps were too many to keep.
     """
 
     start_kind: StartKind
-    assumed: dict[Seat, frozenset[ClientConnection | None]] = {}
-    claim: Claim | None = None
+    assumed: dict[ConnectionSlot, frozenset[ClientConnection | None]] = {}
+    expected_fetch: ExpectedFetch | None = None
     consumer: Consumer | None = None
-    cursors: dict[Reading, Offset] = {}
-    reading: Reading | None = None
+    cursors: dict[PartitionFetcher, Offset] = {}
+    fetcher: PartitionFetcher | None = None
     start: Offset = 0
     end: Offset = 0
     lowest: Offset = 0
@@ -73,14 +80,14 @@ class Trail(Struct, eq=False):
     jumps: deque[Jump] = field(default_factory=lambda: deque(maxlen=2 * RANGES_MAX))
     known_from: Offset = 0
     forgotten: range = range(0)
-    tenure: Tenure | None = None
+    lifetime: MemberLifetime | None = None
     handovers: tuple[Handover, ...] = ()
-    stints: Stints = field(default_factory=Stints)
+    delivery_periods: DeliveryPeriods = field(default_factory=DeliveryPeriods)
     sought: range = range(0)
     uncommitted_from: float = inf
     change_count: int = 0
 
-    def copy(self) -> Trail:
+    def copy(self) -> Hypothesis:
         """Return a copy that follows the same connections."""
         return replace(
             self,
@@ -92,19 +99,19 @@ class Trail(Struct, eq=False):
             offered={producer: list(pieces) for producer, pieces in self.offered.items()},
             deleted=dict(self.deleted),
             jumps=self.jumps.copy(),
-            stints=self.stints.duplicate(),
+            delivery_periods=self.delivery_periods.duplicate(),
         )
 
-    def choices(self, seat: Seat) -> frozenset[ClientConnection | None]:
-        """Return the occupants of a seat with which this trail is true."""
-        return self.assumed.get(seat) or _VACANT
+    def choices(self, slot: ConnectionSlot) -> frozenset[ClientConnection | None]:
+        """Return the matches of a slot with which this hypothesis is true."""
+        return self.assumed.get(slot) or _VACANT
 
-    def absorb(self, twin: Trail, seats: Iterable[Seat]) -> None:
-        """Stand for another trail with the same content, too."""
-        self.assumed = {seat: self.choices(seat) | twin.choices(seat) for seat in seats}
+    def absorb(self, twin: Hypothesis, slots: Iterable[ConnectionSlot]) -> None:
+        """Stand for another hypothesis with the same content, too."""
+        self.assumed = {slot: self.choices(slot) | twin.choices(slot) for slot in slots}
 
     def content(self) -> object:
-        """Return a value that is equal for trails which give the same answers."""
+        """Return a value that is equal for hypotheses which give the same answers."""
         deleted = {reason: sorted(records) for reason, records in self.deleted.items()}
         position = self.has_position, self.start, self.end, sorted(RecordSet(self.pending))
         skips = list(explain_jumps(self.jumps))
@@ -113,12 +120,12 @@ class Trail(Struct, eq=False):
     @property
     def has_position(self) -> bool:
         """True if a consumer has fetched since the last reset."""
-        return self.reading is not None and self.fetched_ms > self.reset_ms
+        return self.fetcher is not None and self.fetched_ms > self.reset_ms
 
     @property
     def is_running(self) -> bool:
         """True if the connection that has the position is open."""
-        return self.has_position and self.reading in self.cursors and self.reading.connection.is_open
+        return self.has_position and self.fetcher in self.cursors and self.fetcher.connection.is_open
 
     @property
     def next_unconfirmed(self) -> Offset:
@@ -134,36 +141,43 @@ class Trail(Struct, eq=False):
 
     def catch_up(self) -> None:
         """Evaluate the responses since the last call."""
-        for reading, cursor in self.cursors.items():
-            if reading is not self.reading and reading.last_fetch_ms > self.fetched_ms + 1 and self._has_stopped():
+        for fetcher, cursor in self.cursors.items():
+            if fetcher is not self.fetcher and fetcher.last_fetch_ms > self.fetched_ms + 1 and self._has_stopped():
                 # A connection got the partition back, and goes on where it was.
-                self.reading, self.start, self.lowest = reading, min(self.start, cursor), min(self.lowest, cursor)
-                self._hand_back(reading, cursor)
-            if cursor < reading.end:
-                if self.handovers and cursor < self.handovers[-1].end and reading is self.reading:
-                    self._note_resent((cursor, reading.end, reading.epoch))
-                self.sent.add(cursor, reading.end, reading.epoch)
-                self.stints.sent_to(reading).add(cursor, reading.end, reading.epoch)
-                heappush(self.pending, (cursor, reading.end, reading.epoch))
-                self.cursors[reading], self.highest = reading.end, max(self.highest, reading.end)
-            if reading is self.reading:
-                self.end, self.fetched_ms = reading.end, max(self.fetched_ms, reading.last_fetch_ms)
+                self.fetcher, self.start, self.lowest = fetcher, min(self.start, cursor), min(self.lowest, cursor)
+                self._hand_back(fetcher, cursor)
+            if cursor < fetcher.end:
+                if self.handovers and cursor < self.handovers[-1].end and fetcher is self.fetcher:
+                    self._note_resent((cursor, fetcher.end, fetcher.epoch))
+                self.sent.add(cursor, fetcher.end, fetcher.epoch)
+                self.delivery_periods.sent_to(fetcher).add(cursor, fetcher.end, fetcher.epoch)
+                heappush(self.pending, (cursor, fetcher.end, fetcher.epoch))
+                self.cursors[fetcher], self.highest = fetcher.end, max(self.highest, fetcher.end)
+            if fetcher is self.fetcher:
+                self.end, self.fetched_ms = fetcher.end, max(self.fetched_ms, fetcher.last_fetch_ms)
         self.change_count += 1
         if self.change_count % (RANGES_MAX // 4) == 0:
             self.fold()
 
-    def _hand_back(self, reading: Reading, offset: Offset) -> None:
+    def _hand_back(self, fetcher: PartitionFetcher, offset: Offset) -> None:
         """Note a handover to a former member, which needed no new position because it was at the committed offset."""
-        consumer = self.stints.consumer_of(reading)
-        tenure = None if consumer is None else consumer.tenure
-        if consumer is not None and tenure is not None and tenure is not self.tenure and tenure.departure is None:
+        consumer = self.delivery_periods.consumer_of(fetcher)
+        lifetime = None if consumer is None else consumer.lifetime
+        if (
+            consumer is not None
+            and lifetime is not None
+            and lifetime is not self.lifetime
+            and lifetime.departure is None
+        ):
             # The Java client keeps what a fetch has brought after it had lost the partition, and may use it now.
-            kept = sorted(self.stints.sent_to(reading) & self.stints[-1].sent & RecordSet(self.pending))
-            self._hand_over(tenure, min([offset, *(start for start, _, _ in kept)]), None)
-            for piece in kept if self.handovers and self.handovers[-1].successor is tenure else ():
+            kept = sorted(
+                self.delivery_periods.sent_to(fetcher) & self.delivery_periods[-1].sent & RecordSet(self.pending)
+            )
+            self._hand_over(lifetime, min([offset, *(start for start, _, _ in kept)]), None)
+            for piece in kept if self.handovers and self.handovers[-1].successor is lifetime else ():
                 self._note_resent(piece)
-            self.tenure = tenure
-            self.stints.follow(consumer, reading)
+            self.lifetime = lifetime
+            self.delivery_periods.follow(consumer, fetcher)
 
     def _note_resent(self, piece: Piece) -> None:
         last = self.handovers[-1]
@@ -172,127 +186,144 @@ class Trail(Struct, eq=False):
             self.handovers = (*self.handovers[:-1], last._replace(resent=resent))
 
     def _has_stopped(self) -> bool:
-        return self.reading not in self.cursors or self.reading.last_fetch_ms <= self.fetched_ms
+        return self.fetcher not in self.cursors or self.fetcher.last_fetch_ms <= self.fetched_ms
 
     # --- positions ---
 
-    def take(self, claim: Claim, reading: Reading, move: Move, past: Past) -> None:
-        """Follow a reading that meets a claim."""
-        offset, question = move.offset, claim.question
-        if question is not None and question.topic_id != reading.topic_id and self.claim is None:
-            question = None  # it was answered long ago, for a topic that has been deleted
-        is_same = self.has_position and (claim.consumer is self.consumer or reading in self.cursors)
-        if question is None:
+    def follow_start(self, expected: ExpectedFetch, fetcher: PartitionFetcher, move: Move, past: Past) -> None:
+        """Follow a fetcher that meets an expected fetch."""
+        offset, request = move.offset, expected.offset_request
+        if request is not None and request.topic_id != fetcher.topic_id and self.expected_fetch is None:
+            request = None  # it was answered long ago, for a topic that has been deleted
+        is_same = self.has_position and (expected.consumer is self.consumer or fetcher in self.cursors)
+        if request is None:
             # Without a membership, a consumer that reconnects to its coordinator looks like a new one.
             keeps_records = is_same or (
-                self.has_position and not claim.consumer.member_id and self.start <= offset <= self.end
+                self.has_position and not expected.consumer.member_id and self.start <= offset <= self.end
             )
             self._note_jump("fetch", self.end if keeps_records else past.committed or 0, move, past)
         else:
-            keeps_records = self._follow_answer(question, reading, move, past, is_same_consumer=is_same)
-        is_handed_over = not keeps_records or claim.consumer.tenure is not self.tenure
-        if question is not None and question.offset in (None, offset) and is_handed_over:
-            self._hand_over(claim.consumer.tenure, offset, past.rewind)
+            keeps_records = self._follow_answer(request, fetcher, move, past, is_same_consumer=is_same)
+        is_handed_over = not keeps_records or expected.consumer.lifetime is not self.lifetime
+        if request is not None and request.offset in (None, offset) and is_handed_over:
+            self._hand_over(expected.consumer.lifetime, offset, past.rewind)
         else:
             self._note_seek(offset, past)
-        has_asked = question is not None and self.claim is not None and question is not self.claim.question
-        self._follow_stint(claim.consumer, reading, offset, past, has_asked=has_asked and not keeps_records)
+        has_asked = (
+            request is not None
+            and self.expected_fetch is not None
+            and request is not self.expected_fetch.offset_request
+        )
+        self._follow_delivery_period(
+            expected.consumer, fetcher, offset, past, has_asked=has_asked and not keeps_records
+        )
         if not keeps_records:
             self.abandoned = (tuple(self.pending) or self.abandoned) if is_same else ()
             self.pending, self.lowest, self.highest = [], offset, offset
-        self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
+        self.expected_fetch, self.consumer, self.lifetime = expected, expected.consumer, expected.consumer.lifetime
         self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
-        self._go_to(reading, offset)
-        if offset < reading.start:  # it was under way before it turned out to be the group's
-            self.credit(reading)
+        self._go_to(fetcher, offset)
+        if offset < fetcher.start:  # it was under way before it turned out to be the group's
+            self.credit(fetcher)
 
     def _follow_answer(
-        self, question: Question, reading: Reading, move: Move, past: Past, *, is_same_consumer: bool
+        self, request: OffsetRequest, fetcher: PartitionFetcher, move: Move, past: Past, *, is_same_consumer: bool
     ) -> bool:
         """Record the jump of a consumer that has asked for its offset; return True if it keeps its pending records."""
         offset = move.offset
-        if move.found_end_ms < question.answered_ms:
+        if move.found_end_ms < request.answered_ms:
             move = move._replace(found_end_ms=-1)
-        is_reset = move.found_end_ms >= 0 or reading.run_origin == "earliest"
-        keeps_records = is_same_consumer and offset != question.offset and not is_reset and self.start <= offset
-        if question.offset is not None or keeps_records:
-            origin = self.end if question.offset is None else question.offset
+        is_reset = move.found_end_ms >= 0 or fetcher.run_origin == "earliest"
+        keeps_records = is_same_consumer and offset != request.offset and not is_reset and self.start <= offset
+        if request.offset is not None or keeps_records:
+            origin = self.end if request.offset is None else request.offset
             has_dropped_records = origin > offset and move.was_refused and self.pending
             self._note_jump("fetch", self.pending[0][0] if has_dropped_records else origin, move, past)
         else:
             self.note_start(move, past)
         # A commit since the question shows that the consumer has gone on from there, with what it was sent.
-        has_gone_on = question.offset is not None and question.offset < (past.committed or 0)
+        has_gone_on = request.offset is not None and request.offset < (past.committed or 0)
         return keeps_records or (is_same_consumer and has_gone_on)
 
-    def _hand_over(self, successor: Tenure | None, offset: Offset, rewind: Rewind | None) -> None:
+    def _hand_over(self, successor: MemberLifetime | None, offset: Offset, rewind: Rewind | None) -> None:
         self.sought = range(0)
-        if self.tenure is None or successor is None:
+        if self.lifetime is None or successor is None:
             return
         if rewind is not None and (rewind.is_deliberate or not rewind.offset <= offset < rewind.previous):
             rewind = None
         end = max(self.highest, 0 if rewind is None else rewind.previous)
-        handover = Handover(offset, end, self.tenure, successor, self.tenure.departure, rewind)
+        handover = Handover(offset, end, self.lifetime, successor, self.lifetime.departure, rewind)
         if handover.may_have_a_cause:
             self.handovers = (*self.handovers[1 - HANDOVERS_MAX :], handover)
 
-    def _follow_stint(
-        self, consumer: Consumer, reading: Reading, offset: Offset, past: Past, *, has_asked: bool = False
+    def _follow_delivery_period(
+        self, consumer: Consumer, fetcher: PartitionFetcher, offset: Offset, past: Past, *, has_asked: bool = False
     ) -> None:
         rewind = (
             past.rewind if past.rewind is not None and past.rewind.offset <= offset < past.rewind.previous else None
         )
         is_behind_commit = self.has_position and offset < min(past.committed or 0, self.end)
-        self.stints.follow(consumer, reading, rewind, has_sought=is_behind_commit)
+        self.delivery_periods.follow(consumer, fetcher, rewind, has_sought=is_behind_commit)
         if has_asked:
-            self.stints.on_rebalanced(consumer, reading, offset)
+            self.delivery_periods.on_rebalanced(consumer, fetcher, offset)
 
     def _note_seek(self, offset: Offset, past: Past) -> None:
         if offset < (past.committed or 0) or offset < self.end:
             self.sought = range(offset, max(self.highest, past.committed or 0))
 
-    def jump(self, reading: Reading, move: Move, past: Past) -> None:
-        """Follow one of its readings to another offset."""
+    def jump(self, fetcher: PartitionFetcher, move: Move, past: Past) -> None:
+        """Follow one of its fetchers to another offset."""
         self._note_jump("fetch", min(self.end, move.wanted) if move.was_refused else self.end, move, past)
         self._note_seek(move.offset, past)
-        if reading is self.reading and self.stints and (consumer := self.stints[-1].consumer) is not None:
-            self._follow_stint(consumer, reading, move.offset, past)
-        self._go_to(reading, move.offset)
+        if (
+            fetcher is self.fetcher
+            and self.delivery_periods
+            and (consumer := self.delivery_periods[-1].consumer) is not None
+        ):
+            self._follow_delivery_period(consumer, fetcher, move.offset, past)
+        self._go_to(fetcher, move.offset)
 
-    def adopt(self, claim: Claim, reading: Reading, predecessors: list[Reading], move: Move, past: Past) -> None:
-        """Follow a reading that was under way before a commit tied it to the group."""
-        first_move = move._replace(offset=reading.first_offset)
+    def adopt(
+        self,
+        expected: ExpectedFetch,
+        fetcher: PartitionFetcher,
+        predecessors: list[PartitionFetcher],
+        move: Move,
+        past: Past,
+    ) -> None:
+        """Follow a fetcher that was under way before a commit tied it to the group."""
+        first_move = move._replace(offset=fetcher.first_offset)
         if not self.sent and past.former_positions is not None:
             self._note_jump("carried-over", 0, first_move, past)
         elif past.committed is not None and not predecessors:
             self._note_jump("fetch", max(past.committed, self.highest if self.has_position else 0), first_move, past)
         elif not (self.sent or self.jumps or predecessors):
-            self._note_jump("carried-over" if reading.is_recreated else "unannounced", 0, first_move, past)
-        if claim.consumer is not self.consumer:
+            self._note_jump("carried-over" if fetcher.is_recreated else "unannounced", 0, first_move, past)
+        if expected.consumer is not self.consumer:
             self.pending, self.highest = [], move.offset
         self.lowest = 0
-        self.claim, self.consumer, self.tenure = claim, claim.consumer, claim.consumer.tenure
-        self._go_to(reading, reading.start)
-        for each in (*predecessors, reading):
-            if each.connection.has_left and each is not reading:  # a former process has not handed its records on
+        self.expected_fetch, self.consumer, self.lifetime = expected, expected.consumer, expected.consumer.lifetime
+        self._go_to(fetcher, fetcher.start)
+        for each in (*predecessors, fetcher):
+            if each.connection.has_left and each is not fetcher:  # a former process has not handed its records on
                 self._add_sent(each)
             else:
-                self.stints.follow(claim.consumer, each)
+                self.delivery_periods.follow(expected.consumer, each)
                 self.credit(each)
         self.catch_up()
 
-    def credit(self, reading: Reading) -> None:
+    def credit(self, fetcher: PartitionFetcher) -> None:
         """Count all that a connection was sent as pending."""
-        self._forget_below(reading.known_from)
-        self.pending = sorted(RecordSet(self.pending) | self._add_sent(reading))
-        self.highest = max(self.highest, reading.end)
-        if reading in self.cursors:
-            self.cursors[reading] = reading.end
+        self._forget_below(fetcher.known_from)
+        self.pending = sorted(RecordSet(self.pending) | self._add_sent(fetcher))
+        self.highest = max(self.highest, fetcher.end)
+        if fetcher in self.cursors:
+            self.cursors[fetcher] = fetcher.end
 
-    def _add_sent(self, reading: Reading) -> RecordSet:
-        sent = reading.sent()
+    def _add_sent(self, fetcher: PartitionFetcher) -> RecordSet:
+        sent = fetcher.sent()
         for piece in sent - self.sent:
-            self.stints.sent_to(reading).add(*piece)
+            self.delivery_periods.sent_to(fetcher).add(*piece)
         self.sent |= sent
         return sent
 
@@ -309,12 +340,12 @@ class Trail(Struct, eq=False):
         self.abandoned = tuple(RecordSet(self.pending).between(offset, inf)) or self.abandoned
         self.pending = sorted(RecordSet(self.pending).between(0, offset))
 
-    def _go_to(self, reading: Reading, offset: Offset) -> None:
-        self.reading, self.cursors[reading] = reading, offset
+    def _go_to(self, fetcher: PartitionFetcher, offset: Offset) -> None:
+        self.fetcher, self.cursors[fetcher] = fetcher, offset
         self.start = self.end = offset
-        self.uncommitted_from = inf if reading.connection.is_read_committed else min(self.uncommitted_from, offset)
+        self.uncommitted_from = inf if fetcher.connection.is_read_committed else min(self.uncommitted_from, offset)
         self.lowest, self.highest = min(self.lowest, offset), max(self.highest, offset)
-        self.fetched_ms, self.reset_ms = reading.last_fetch_ms, NO_POSITION - 1
+        self.fetched_ms, self.reset_ms = fetcher.last_fetch_ms, NO_POSITION - 1
 
     # --- jumps ---
 
@@ -327,7 +358,7 @@ class Trail(Struct, eq=False):
 
     def _note_jump(self, kind: JumpKind, origin: Offset, move: Move, past: Past, log_end: Offset | None = None) -> None:
         if max(origin, move.log_start) < move.offset:
-            facts = self.start_kind, self.claim is not None, bool(self.sent), self.highest, log_end
+            facts = self.start_kind, self.expected_fetch is not None, bool(self.sent), self.highest, log_end
             self.jumps.append(Jump(kind, origin, move, past, *facts))
 
     # --- commits ---
@@ -378,12 +409,14 @@ class Trail(Struct, eq=False):
     def resume_after_restore(self) -> None:
         """Let a copy from a snapshot go on with those of its connections that are still open."""
         self.cursors = {each: cursor for each, cursor in self.cursors.items() if each.connection.is_open}
-        self.tenure = None  # the restore removes its member, which explains nothing
-        for reading in self.cursors:
-            self.credit(reading)
-            self.start = min(self.start, reading.end)
+        self.lifetime = None  # the restore removes its member, which explains nothing
+        for fetcher in self.cursors:
+            self.credit(fetcher)
+            self.start = min(self.start, fetcher.end)
 
-    def continue_after_restore(self, saved: Trail | None, members: Container[str], running: Container[str]) -> None:
+    def continue_after_restore(
+        self, saved: Hypothesis | None, members: Container[str], running: Container[str]
+    ) -> None:
         """Keep the position, without the deletions, handovers and members that a restore undoes.
 
         Args:
@@ -392,9 +425,11 @@ class Trail(Struct, eq=False):
         """
         self.deleted = {} if saved is None else dict(saved.deleted)
         self.handovers = () if saved is None else saved.handovers
-        self.stints[:] = [each for each in self.stints if not each.tenure or each.tenure.member_id in members]
-        if self.tenure is not None and self.tenure.member_id not in running:
-            self.tenure = None
+        self.delivery_periods[:] = [
+            each for each in self.delivery_periods if not each.lifetime or each.lifetime.member_id in members
+        ]
+        if self.lifetime is not None and self.lifetime.member_id not in running:
+            self.lifetime = None
 
     def undo_deletions(self, undone: Mapping[DeletionReason | None, RecordSet]) -> None:
         """Forget that some records were deleted."""
@@ -425,7 +460,7 @@ class Trail(Struct, eq=False):
         if gaps:
             self.forgotten = range(self.forgotten.start if self.forgotten else gaps[0].start, gaps[-1].stop)
         self.known_from = offset
-        self.stints.forget_below(offset)
+        self.delivery_periods.forget_below(offset)
         self.confirmed, self.sent = self.confirmed.between(offset, inf), self.sent.between(offset, inf)
         self.deleted = {key: each.between(offset, inf) for key, each in self.deleted.items()}
         self.pending = sorted(RecordSet(self.pending).between(offset, inf))

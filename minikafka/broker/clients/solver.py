@@ -1,0 +1,91 @@
+"""Derives the matches of slots from their candidates.
+
+The result depends on the candidates, and not on the order in which they have come. The only exception is that an
+match which does not fit stays possible when a better one comes.
+"""
+
+from minikafka.broker.clients.connections import ClientConnection, ConnectionSlot
+from minikafka.broker.clients.matching import largest_matchings
+
+_MATCHED_MAX = 64
+"""With more slots and connections that depend on each other, they are only counted."""
+
+
+def drop_unlikely_slots(connection: ClientConnection) -> None:
+    """Keep a connection only as a candidate of the slots that it may fill."""
+    for slot in [slot for slot in connection.slots if connection not in slot.matches]:
+        slot.remove(connection)
+
+
+def solve(changed: list[ConnectionSlot], near: list[ClientConnection]) -> list[tuple[ConnectionSlot, ClientConnection]]:
+    """Decide on the matches and owners that depend on a change, and return the new matches, oldest first."""
+    slots, connections = _dependent(changed, near)
+    if len(slots) + len(connections) > _MATCHED_MAX:  # namesakes that start in turn form a chain
+        for connection in (connection for connection in connections if connection not in near):
+            drop_unlikely_slots(connection)
+        slots, connections = _dependent(changed, near)
+    is_crowd = len(slots) + len(connections) > _MATCHED_MAX
+    if is_crowd:
+        slots, connections = changed, near
+    before = {
+        (slot, connection) for connection in connections for slot in connection.slots if connection in slot.matches
+    }
+    (_count if is_crowd else _match)(slots, connections)
+    for connection in connections:
+        connection.note_owners()
+    after = (
+        (slot, connection) for connection in connections for slot in connection.slots if connection in slot.matches
+    )
+    return sorted((pair for pair in after if pair not in before), key=lambda pair: pair[1].first_fetch_ms)
+
+
+def _dependent(
+    changed: list[ConnectionSlot], near: list[ClientConnection]
+) -> tuple[list[ConnectionSlot], list[ClientConnection]]:
+    """Return the slots and the connections that are linked with these, or a crowd of them."""
+    slots, connections = dict.fromkeys(changed), dict.fromkeys(near)
+    left: list[ConnectionSlot | ClientConnection] = [*slots, *connections]
+    while left and len(slots) + len(connections) <= _MATCHED_MAX:
+        if isinstance(each := left.pop(), ConnectionSlot):
+            left += [other for other in each.candidates if other not in connections]
+            connections.update(dict.fromkeys(each.candidates))
+        else:
+            left += [other for other in each.slots if other not in slots]
+            slots.update(dict.fromkeys(each.slots))
+    return list(slots), list(connections)
+
+
+def _match(slots: list[ConnectionSlot], connections: list[ClientConnection]) -> None:
+    """Fill as many slots as possible, first with connections that fit."""
+    needed = [other for other in slots if not other.is_optional]
+    fitting = largest_matchings({slot: [each for each, fits in slot.candidates.items() if fits] for slot in needed})
+
+    def is_plausible(slot: ConnectionSlot, connection: ClientConnection) -> bool:
+        if connection in fitting.always_matched:
+            return (slot, connection) in fitting.pairs
+        # A match that does not fit keeps its chance if a better one comes, because a consumer may have sought.
+        return slot.candidates[connection] or slot in fitting.vacant or connection in slot.matches
+
+    plausible = {slot: [candidate for candidate in slot.candidates if is_plausible(slot, candidate)] for slot in slots}
+    found = largest_matchings({slot: plausible[slot] for slot in needed})
+    for slot in slots:
+        slot.set_matches(
+            (each for each in plausible[slot] if slot.is_optional or (slot, each) in found.pairs),
+            may_be_vacant=not slot.is_confirmed and (slot.is_optional or slot in found.vacant),
+        )
+    for connection in connections:
+        connection.set_may_have_no_group(may_have_no_group=connection not in found.always_matched)
+
+
+def _count(slots: list[ConnectionSlot], connections: list[ClientConnection]) -> None:
+    """Let connections occupy all slots that may be vacant, until there are as many connections as slots."""
+    for connection in connections:
+        wanting = [slot for slot in slots if slot.may_be_vacant and connection in slot.candidates]
+        wanting = [slot for slot in wanting if slot.candidates[connection]] or wanting
+        for slot in wanting:
+            matches = {**slot.matches, connection: None}
+            slot.set_matches(matches, may_be_vacant=slot.is_optional or len(matches) < len(wanting))
+    for slot in (slot for slot in slots if slot.is_confirmed):
+        slot.set_matches(slot.candidates, may_be_vacant=False)
+    for connection in (connection for connection in connections if connection.is_proven):
+        connection.set_may_have_no_group(may_have_no_group=False)
