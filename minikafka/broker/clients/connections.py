@@ -225,6 +225,12 @@ class Consumer(Struct, eq=False):
         """Stop looking for its connections."""
         self.is_given_up = True
 
+    def forget_reader(self, connection: ClientConnection) -> None:
+        """Let go of a connection that has long been closed, because a group keeps its former members for longer."""
+        if self.member_id and not self.is_connected:
+            self.readers.pop(connection, None)
+            self.slots = {slot: None for slot in self.slots if connection not in slot.matches}
+
     def forget_topics(self, topics: Container[str]) -> None:
         """Forget that it has asked for the offsets of some topics."""
         self.asked_ms = {key: at_ms for key, at_ms in self.asked_ms.items() if key.topic not in topics}

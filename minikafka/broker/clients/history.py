@@ -153,6 +153,8 @@ class ClientHistory:
     def _forget(self, connection: ClientConnection) -> None:
         del self.connections[connection.id]
         connection.last_exchanges.clear()  # a group may keep the rest
+        for consumer in connection.owners.values():
+            consumer.forget_reader(connection)
         if connection.slots:
             drop_unlikely_slots(connection)  # they would keep a chain of finished consumers in memory
 
