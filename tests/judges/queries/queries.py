@@ -101,7 +101,7 @@ def find_methods(cluster, prefix="Cluster") -> Iterator[Query]:
             yield Query(f"{prefix}.{name}", partial(_call, partial(getattr, cluster, name)), uses_protocol)
             continue
         signature = inspect.signature(member)
-        if signature.return_annotation == "None" and not name.startswith("wait_"):
+        if signature.return_annotation in (None, "None") and not name.startswith("wait_"):
             continue
         required = [each.name for each in signature.parameters.values() if each.default is each.empty][1:]
         options = {"timeout": _WAIT_S} if "timeout" in signature.parameters else {}
