@@ -69,7 +69,7 @@ class Verdict:
                 self.story.append(f"{group.name}: {steps}")
                 self._judge_group(GroupTruth(group, places), places)
             self._judge_traces(topic, [group for group in groups if group.topic is topic], places)
-        self.counts["likely causes"] += len(self._claims)
+        self.counts["likely causes"] += sum(claim.family != "hints" for claim in self._claims)
         for claim in self._claims:
             if (self.plan.is_correct and claim.family != "hints") or claim not in self._true_claims:
                 self.problems.append(f"false cause ({claim.kind}): {claim.line}")
