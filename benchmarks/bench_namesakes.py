@@ -1,18 +1,19 @@
 """Measures what many groups with one client id cost the brokers, compared with the same groups with ids of their own.
 
 The groups start together and read one record from each partition. The broker then crashes and restarts, and they read
-another one. Run it as `python -m benchmarks.bench_namesakes`.
+another one.
 """
 
-import argparse
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import NamedTuple
 
+import click
 from confluent_kafka import Consumer
 
+from benchmarks.report import publish, table_of
 from minikafka import Cluster
 
 
@@ -78,24 +79,19 @@ def measure(groups: int, partitions: int, *, has_own_ids: bool) -> Cost:
     return Cost(start_s, reconnection_s, answered)
 
 
-def main() -> None:
-    """Print a row for each number of groups."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("groups", type=int, nargs="*", default=[10, 30, 60, 90])
-    parser.add_argument("--partitions", type=int, default=24)
-    options = parser.parse_args()
+@click.command(context_settings={"show_default": True})
+@click.option("--groups", type=click.IntRange(1), multiple=True, default=(10, 30, 60, 90), help="number of groups")
+@click.option("--partitions", type=click.IntRange(1), default=24, help="number of partitions")
+def main(groups: tuple[int, ...], partitions: int) -> None:
+    """Measure each number of groups."""
     measure(1, 1, has_own_ids=True)  # imports the handlers
-    print(
-        "| groups | start: one id, own ids | reconnection: one id, own ids | both, as a factor | groups with an answer |"
-    )
-    print("|--:|--:|--:|--:|--:|")
-    for groups in options.groups:
-        own, shared = (measure(groups, options.partitions, has_own_ids=each) for each in (True, False))
+    table = table_of("groups", "start, s", "with own ids", "reconnection, s", "with own ids", "factor", "answered")
+    for count in groups:
+        own, shared = (measure(count, partitions, has_own_ids=each) for each in (True, False))
         factor = (shared.start_s + shared.reconnection_s) / (own.start_s + own.reconnection_s)
-        print(
-            f"| {groups} | {shared.start_s:.2f} s, {own.start_s:.2f} s | {shared.reconnection_s:.2f} s, "
-            f"{own.reconnection_s:.2f} s | {factor:.1f} | {shared.answered} |"
-        )
+        seconds = shared.start_s, own.start_s, shared.reconnection_s, own.reconnection_s
+        table.add_row(str(count), *(f"{each:.2f}" for each in seconds), f"{factor:.1f}", str(shared.answered))
+    publish("namesakes", [table], {})
 
 
 if __name__ == "__main__":

@@ -117,7 +117,7 @@ class Consumer(Struct, eq=False):
         member_id: empty if it has never joined.
         lifetime: its present or last membership.
         is_assigned: True if its expected fetches are those of its assignment.
-        is_given_up: True if it has had too many namesakes at once, so that its later connections are unknown.
+        is_given_up: True if it has had too many namesakes, so that the history no longer looks for its connections.
         asked_ms: when it first asked for the committed offset of each partition.
         first_commit_ms: None if it has not tried to commit.
         commits: the offsets that it has committed outside transactions.
@@ -237,7 +237,7 @@ class Consumer(Struct, eq=False):
 
 
 class ConnectionSlot(Struct, eq=False):
-    """One connection of a consumer, which is any of the candidates, or has not come yet.
+    """A consumer's need for one connection to a broker. Any of its matches may fill it, or it may still be vacant.
 
     Attributes:
         opened_ms: when the need arose.

@@ -1,4 +1,4 @@
-"""An expected fetch: the evidence that a consumer is about to fetch a partition, and the connections that may have done so."""
+"""The evidence that a consumer is about to fetch a partition, and the fetchers that may be the result."""
 
 from dataclasses import dataclass, field
 from math import inf
@@ -44,7 +44,7 @@ class ExpectedFetch:
         at_ms: the steady time of the latest evidence.
         former: the fetchers that have served the group before.
         is_held: True while its OffsetFetch waits, so that it cannot begin to fetch.
-        is_kept: True if a rebalance has followed its question, so that an eager consumer asks again.
+        is_kept: True if a rebalance has followed its OffsetFetch, so that an eager consumer asks again.
         revoked_ms: when an assignment has taken the partition from the consumer.
         started_fetchers: the fetchers that have begun for it, or may have.
     """
@@ -78,7 +78,7 @@ class ExpectedFetch:
         self.revoked_ms = inf
 
     def keep_over_rebalance(self) -> None:
-        """Note that a rebalance has followed its question."""
+        """Note that a rebalance has followed its OffsetFetch."""
         self.is_kept = True
 
     def on_asked(self, request: OffsetRequest, *, is_new_evidence: bool = True) -> None:
@@ -111,12 +111,12 @@ class ExpectedFetch:
         return all(slot.is_weak for slot in self._slots())
 
     def has_presumed_fetchers(self) -> bool:
-        """Return True if its started fetchers are the consumer's only because they have begun to fetch for this expected fetch."""
+        """Return True if its fetchers count as the consumer's only because they have started at the right time."""
         slots = self._slots()
         return bool(slots) and not any(slot.is_confirmed or slot.opened_ms < self.at_ms for slot in slots)
 
     def continuing(self) -> list[PartitionFetcher]:
-        """Return the fetchers that have gone on since, which is no event, so they are no started fetchers."""
+        """Return the earlier fetchers that have gone on since `at_ms`, as after a cooperative rebalance."""
         return [
             each
             for each in (*self.consumer.fetchers_of(self.partition), *self.former)
@@ -126,11 +126,11 @@ class ExpectedFetch:
         ]
 
     def serving_fetchers(self) -> list[PartitionFetcher]:
-        """Return the fetchers that serve it."""
+        """Return the fetchers that have started for it or have gone on, if one of them must be the consumer's."""
         return [*(self.possible_fetchers() if self.is_met() else ()), *self.continuing()]
 
     def is_served(self) -> bool:
-        """Return True if it has a holder."""
+        """Return True if a fetcher of the consumer has started or has gone on."""
         return self.is_met() or bool(self.continuing())
 
     def is_served_without(self, slot: ConnectionSlot, fetcher: PartitionFetcher) -> bool:
@@ -162,7 +162,7 @@ class ExpectedFetch:
         )
 
     def latest_fetchers(self) -> list[PartitionFetcher]:
-        """Return the fetchers that a later expected fetch of the group has to know."""
+        """Return the fetchers from which the group's next fetcher may continue."""
         return [
             each
             for each in dict.fromkeys(self.serving_fetchers() or self.former)

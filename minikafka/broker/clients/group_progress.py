@@ -1,14 +1,14 @@
-"""One group in one partition: a hypothesis for each possible answer to the question which connections are its own.
+"""One group in one partition, with a hypothesis for each possible choice of its connections.
 
-A connection that may be the group's adds a hypothesis, and a commit removes those that do not explain it.
+For example, connection 1 begins at offset 0 and connection 2 at offset 9, and either may be the group's. The group then
+has one hypothesis for each. If it commits offset 3, only the first hypothesis explains that, so the second is removed.
 `check_invariants` states what holds after each of these steps.
 """
 
 from collections.abc import Callable, Container
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple
 
-from minikafka.broker.clients.candidates import CONNECT_MS
+from minikafka.broker.clients.adoptions import Adoption
 from minikafka.broker.clients.connections import ClientConnection, ConnectionSlot, Move, PartitionFetcher
 from minikafka.broker.clients.expected_fetch import ExpectedFetch
 from minikafka.broker.clients.expected_fetch_table import HOLD_MS
@@ -26,28 +26,6 @@ _SAME_START_MAX = 4
 _ADOPTIONS_MAX = 8
 
 
-class Adoption(NamedTuple):
-    """Readings that count for a group from `start` on, because a client without a membership has committed their offsets.
-
-    That client may be a consumer with `assign()` and `seek()`, or a tool beside a reader without a group.
-    """
-
-    start: Offset
-    fetchers: tuple[PartitionFetcher, ...]
-    committer: ClientConnection
-
-    @property
-    def is_doubtful(self) -> bool:
-        """True if a reader has outlived the client that has committed. A consumer closes all its connections at once."""
-        left_ms = self.committer.left_ms
-        return left_ms is not None and any(
-            fetcher.connection.closed_ms > left_ms + CONNECT_MS
-            if fetcher.connection.socket is None
-            else fetcher.connection.left_ms is None
-            for fetcher in self.fetchers
-        )
-
-
 @dataclass(slots=True, eq=False)
 class GroupProgress:
     """Follows the connections and the commits of a group.
@@ -62,7 +40,7 @@ class GroupProgress:
         asked: the latest expected fetch for which a consumer has asked for its offset.
         expected_fetch: the latest expected fetch with a started fetcher.
         offers: the connections that have got hypotheses, for each slot that can still matter.
-        is_sampled: True if some started fetchers of `expected` have no hypothesis.
+        is_sampled: True if some started fetchers of `expected_fetch` have no hypothesis.
         exceeds_limit: True if a possible history has no hypothesis, so that the history has to give up on the group.
         adoptions: the commits that may be those of a tool, beside a reader without a group.
         steady: the fetcher of the only hypothesis, while it explains the commits on `steady_connection` without any work.
@@ -191,7 +169,7 @@ class GroupProgress:
         return True
 
     def follow_start(self, expected: ExpectedFetch, slot: ConnectionSlot, fetcher: PartitionFetcher) -> None:
-        """Let a fetcher meet an expected fetch in the hypotheses in which its connection fills a slot."""
+        """Follow a fetcher from its start, in the hypotheses in which its connection fills a slot."""
         for hypothesis in self._hypotheses_with(expected, slot, fetcher):
             hypothesis.follow_start(expected, fetcher, fetcher.move, self.past)
         self.check_invariants()
@@ -228,9 +206,8 @@ class GroupProgress:
         may_be_foreign = wanted is None and not connection.is_proven
         shared = [hypothesis for hypothesis in found if may_be_foreign or len(hypothesis.choices(slot)) > 1]
         # Without a hypothesis for each match, the others might agree on a wrong answer.
-        if len(self.hypotheses) + len(shared) > HYPOTHESES_MAX or (
-            wanted is None and not found and not slot.is_optional
-        ):
+        has_no_place = wanted is None and not found and not slot.is_optional
+        if has_no_place or len(self.hypotheses) + len(shared) > HYPOTHESES_MAX:
             self.exceeds_limit = True
             return []
         for hypothesis in shared:
@@ -244,9 +221,8 @@ class GroupProgress:
         """Drop the hypotheses that are not possible, join those that faults have multiplied, and forget closed slots."""
 
         def content(hypothesis: Hypothesis) -> object:
-            return hypothesis.fetcher if hypothesis.is_running and _runs_at(
-                hypothesis, leader
-            ) else None, hypothesis.content()
+            is_running = hypothesis.is_running and _runs_at(hypothesis, leader)
+            return hypothesis.fetcher if is_running else None, hypothesis.content()
 
         def can_get_rival(slot: ConnectionSlot) -> bool:
             if now_ms < slot.opened_ms + HOLD_MS and slot.is_contested:

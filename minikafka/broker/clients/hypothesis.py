@@ -38,7 +38,7 @@ class Hypothesis(Struct, eq=False):
     Attributes:
         start_kind: what its next start without a committed offset is.
         assumed: for each slot, the connections with which this hypothesis is true; None stands for a vacant slot.
-        expected_fetch: the last expected fetch that one of its connections has met.
+        expected_fetch: the last one for which one of its fetchers has started.
         cursors: for each of its fetchers, the offset up to which the current run has been evaluated.
         fetcher: the one that has the position; None without a position.
         start, end: where the consumer last began or went to, and where it is now.
@@ -191,7 +191,7 @@ class Hypothesis(Struct, eq=False):
     # --- positions ---
 
     def follow_start(self, expected: ExpectedFetch, fetcher: PartitionFetcher, move: Move, past: Past) -> None:
-        """Follow a fetcher that meets an expected fetch."""
+        """Follow a fetcher that has started for an expected fetch."""
         offset, request = move.offset, expected.offset_request
         if request is not None and request.topic_id != fetcher.topic_id and self.expected_fetch is None:
             request = None  # it was answered long ago, for a topic that has been deleted
@@ -241,7 +241,7 @@ class Hypothesis(Struct, eq=False):
             self._note_jump("fetch", self.pending[0][0] if has_dropped_records else origin, move, past)
         else:
             self.note_start(move, past)
-        # A commit since the question shows that the consumer has gone on from there, with what it was sent.
+        # A commit since the OffsetFetch shows that the consumer has gone on from there, with what it was sent.
         has_gone_on = request.offset is not None and request.offset < (past.committed or 0)
         return keeps_records or (is_same_consumer and has_gone_on)
 

@@ -1,15 +1,15 @@
-"""Finds all that can be true if as many slots as possible each get another one of their candidates."""
+"""Matches slots with candidates, one each, and finds what is possible in any matching that fills the most slots."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 
 class Matchings[S, C](NamedTuple):
-    """What is true in at least one largest matching.
+    """What is true in the largest matchings.
 
     Args:
-        pairs: a slot has this candidate.
-        vacant: these slots have none.
+        pairs: a slot has this candidate in at least one of them.
+        vacant: these slots have no candidate in at least one of them.
         always_matched: these candidates have a slot in *every* one.
     """
 
@@ -37,6 +37,7 @@ def largest_matchings[S, C](candidates: Mapping[S, Sequence[C]]) -> Matchings[S,
         return False
 
     unplaced = [slot for slot in candidates if not place(slot, set())]
+    # A slot can swap its candidate for that of another slot, if that slot can go on to find another one.
     displaces = {slot: [slot_of[each] for each in own if each in slot_of] for slot, own in candidates.items()}
     reach = {slot: _reachable([slot], displaces) for slot in candidates}
     vacant = _reachable(unplaced, displaces)

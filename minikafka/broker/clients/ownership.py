@@ -64,8 +64,7 @@ class Ownership:
             new_matches = solve(changed, [connection]) if changed else []
             self._give_up_if_crowded(connection)
             self._follow(new_matches)
-        slots = self._slots_of(connection)
-        for slot in slots if len(connection.partitions) > 1 else ():
+        for slot in self._slots_of(connection) if len(connection.partitions) > 1 else ():
             if len(slot.consumer.slots) > 1:
                 self._merge_slots(slot)
         for slot in self._slots_of(connection):
@@ -80,7 +79,7 @@ class Ownership:
             fetcher.partition, connection.client_id, fetcher.began_ms - HOLD_MS
         )
         others = [each for each in namesakes if not (each.consumer.is_given_up or each.consumer in known)]
-        # Otherwise a reader that has long left would give its slot's consumer another slot for each later reader.
+        # While a match that has left stays in a slot, its consumer gets a further slot for each new connection.
         for slot in [*expected.consumer.slots for expected in others]:
             if len(slot.matches) > 1 and any(match.has_left for match in slot.matches):
                 self.review(slot)
@@ -97,7 +96,7 @@ class Ownership:
         connection.note_owners()
 
     def on_moved(self, fetcher: PartitionFetcher) -> list[str]:
-        """Return the groups whose expected fetches a fetcher meets by fetching at a new offset."""
+        """Follow a fetcher that has gone to a new offset, and return the groups for which that is a new start."""
         groups = []
         for slot in self._slots_of(fetcher.connection):
             expected = self._expected_fetches.served_by(slot.consumer, fetcher)
@@ -131,7 +130,7 @@ class Ownership:
         ]
 
     def _merge_slots(self, slot: ConnectionSlot) -> None:
-        """A consumer that fetches several partitions on one connection has no second one to the same broker."""
+        """Merge a consumer's slots at one broker, because it has turned out to fetch several partitions on one connection."""
         slots = (other for other in slot.consumer.slots if other.broker == slot.broker and not other.is_optional)
         running = sorted((other for other in slots if other.is_open), key=lambda each: not each.is_confirmed)
         for spare in (each for each in running[1:] if not each.is_confirmed):
@@ -146,9 +145,7 @@ class Ownership:
     def _begin(self, slot: ConnectionSlot, fetcher: PartitionFetcher) -> None:
         """Let the group of a slot follow a fetcher, unless it does so already."""
         consumer = slot.consumer
-        if slot in fetcher.slots or fetcher.connection not in slot.matches or consumer.is_gone:
-            return
-        if consumer.is_given_up:
+        if slot in fetcher.slots or fetcher.connection not in slot.matches or consumer.is_given_up or consumer.is_gone:
             return
         if len(slot.matches) > 1 and self._groups.follow_without_hypothesis(slot, fetcher):
             fetcher.slots[slot] = None
@@ -228,7 +225,7 @@ class Ownership:
         for connection in connections:
             slot.add(connection, fits=True)
         changed, former = [slot], list(slot.candidates)
-        for connection in (fetcher for fetcher in former if fetcher not in connections):
+        for connection in (candidate for candidate in former if candidate not in connections):
             slot.remove(connection)
         if len(connections) == 1:
             connections[0].prove()
@@ -238,7 +235,7 @@ class Ownership:
         self._solve(changed, former)
 
     def review(self, slot: ConnectionSlot) -> None:
-        """Exclude the matches that have outlived a consumer, and those without which it has gone on."""
+        """Exclude the matches that go on after the consumer has left, and those that have left while it goes on."""
         consumer, coordinator = slot.consumer, slot.consumer.connection
         has_left = coordinator.has_left and (consumer.has_left_group or not consumer.member_id)
         for connection in [match for match in slot.matches if match.consumer is None]:
@@ -269,7 +266,7 @@ class Ownership:
 
 
 def _starts_again(expected: ExpectedFetch, fetcher: PartitionFetcher) -> bool:
-    """Return False if a consumer has kept its position over a rebalance, and seeks later."""
+    """Return True if a move is the start after an OffsetFetch, and not a later seek of a consumer that has gone on."""
     if expected.offset_request is None:
         return False
     move = fetcher.move

@@ -1,24 +1,32 @@
-"""Derives the matches of slots from their candidates.
+"""Decides which of its candidates may fill each slot. Those candidates are the slot's matches.
 
-The result depends on the candidates, and not on the order in which they have come. The only exception is that an
-match which does not fit stays possible when a better one comes.
+For example, connection 1 is a candidate only for the slot of `billing`, and connection 2 for the slots of `billing`
+and `audit`. Both slots are filled only if connection 2 belongs to `audit`, so each slot gets one match.
+
+The result does not depend on the order in which the candidates have come, with one exception: a match that has not
+begun at the consumer's offset stays a match when a better one comes, because the consumer may have sought.
 """
 
 from minikafka.broker.clients.connections import ClientConnection, ConnectionSlot
 from minikafka.broker.clients.matching import largest_matchings
 
 _MATCHED_MAX = 64
-"""With more slots and connections that depend on each other, they are only counted."""
+"""If more slots and connections depend on each other, `_count` takes the place of the exact matching, which is slow."""
 
 
 def drop_unlikely_slots(connection: ClientConnection) -> None:
-    """Keep a connection only as a candidate of the slots that it may fill."""
+    """Keep a connection only as a candidate of the slots of which it is a match."""
     for slot in [slot for slot in connection.slots if connection not in slot.matches]:
         slot.remove(connection)
 
 
 def solve(changed: list[ConnectionSlot], near: list[ClientConnection]) -> list[tuple[ConnectionSlot, ClientConnection]]:
-    """Decide on the matches and owners that depend on a change, and return the new matches, oldest first."""
+    """Update the matches of slots and the owners of connections, and return the new matches, oldest first.
+
+    Args:
+        changed: the slots that have gained or lost a candidate.
+        near: those candidates.
+    """
     slots, connections = _dependent(changed, near)
     if len(slots) + len(connections) > _MATCHED_MAX:  # namesakes that start in turn form a chain
         for connection in (connection for connection in connections if connection not in near):
@@ -42,7 +50,7 @@ def solve(changed: list[ConnectionSlot], near: list[ClientConnection]) -> list[t
 def _dependent(
     changed: list[ConnectionSlot], near: list[ClientConnection]
 ) -> tuple[list[ConnectionSlot], list[ClientConnection]]:
-    """Return the slots and the connections that are linked with these, or a crowd of them."""
+    """Return the slots and the connections that candidacies link with these; stop beyond `_MATCHED_MAX`."""
     slots, connections = dict.fromkeys(changed), dict.fromkeys(near)
     left: list[ConnectionSlot | ClientConnection] = [*slots, *connections]
     while left and len(slots) + len(connections) <= _MATCHED_MAX:
@@ -57,13 +65,13 @@ def _dependent(
 
 def _match(slots: list[ConnectionSlot], connections: list[ClientConnection]) -> None:
     """Fill as many slots as possible, first with connections that fit."""
-    needed = [other for other in slots if not other.is_optional]
+    needed = [slot for slot in slots if not slot.is_optional]
     fitting = largest_matchings({slot: [each for each, fits in slot.candidates.items() if fits] for slot in needed})
 
     def is_plausible(slot: ConnectionSlot, connection: ClientConnection) -> bool:
         if connection in fitting.always_matched:
             return (slot, connection) in fitting.pairs
-        # A match that does not fit keeps its chance if a better one comes, because a consumer may have sought.
+        # A candidate that does not fit is plausible if nothing fits, or if it is a match already.
         return slot.candidates[connection] or slot in fitting.vacant or connection in slot.matches
 
     plausible = {slot: [candidate for candidate in slot.candidates if is_plausible(slot, candidate)] for slot in slots}
@@ -78,7 +86,7 @@ def _match(slots: list[ConnectionSlot], connections: list[ClientConnection]) -> 
 
 
 def _count(slots: list[ConnectionSlot], connections: list[ClientConnection]) -> None:
-    """Let connections occupy all slots that may be vacant, until there are as many connections as slots."""
+    """Make a connection a match of every slot that may be vacant. Such slots are filled once each has enough matches."""
     for connection in connections:
         wanting = [slot for slot in slots if slot.may_be_vacant and connection in slot.candidates]
         wanting = [slot for slot in wanting if slot.candidates[connection]] or wanting

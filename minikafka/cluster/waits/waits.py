@@ -228,8 +228,9 @@ class Waits:
           expects commits in the output topic too, and times out. To prevent that, list the service's input in
           `topics`, or give your test's consumer another `group.id`.
 
-        If several groups share a `client.id`, and the cluster cannot tell their connections apart, the wait
-        can return early. Give each group its own `client.id` to prevent that.
+        If several consumers share a `client.id`, the cluster may not know which connections are the group's. The
+        wait then returns only if the group has consumed the records whichever they are. A commit usually settles
+        that. Otherwise the wait times out, and its message tells you to give the group its own `client.id`.
 
         Args:
             name: the group id.
@@ -240,7 +241,9 @@ class Waits:
 
         Raises:
             TimeoutError: the message names the partitions that are left, or the missed records and their cause.
-            RuntimeError: the cluster has dropped the group's history, because 1,000 other groups have been used since.
+            RuntimeError: the cluster has no history of the group, and you have not passed `allow_missed`. That happens
+                if 1,000 other groups have been used since, or if too many groups with its `client.id` have
+                started at once.
             ValueError: `topics` is empty, or the group is a share group, which commits no offsets.
         """
         condition = Consumption(
