@@ -421,7 +421,7 @@ class ClientHistory:
     def _last_preparation_ms(self, client_id: str, now_ms: int) -> int:
         """Return when a client with this id last got a response that precedes a first fetch; now if it awaits one."""
         is_waiting = any(
-            connection.socket.awaited_api_key in (*_PREPARATIONS, ApiKey.FETCH)
+            connection.socket.awaited_api_key in _PREPARATIONS | {ApiKey.FETCH}
             for connection in self.open_connections()
             if connection.socket is not None and connection.client_id == client_id and not connection.fetch_times
         )

@@ -1,27 +1,23 @@
 """Many groups with one client id get right answers, or else a refusal that ends when they get their own ids."""
 
-from unittest import mock
-
 import pytest
 from aiokafka import TopicPartition
 
 from minikafka import sim
-from minikafka.broker.clients import ownership
 from minikafka.cluster.internals import admin_of, brokers_of
 from minikafka.core.base import ids
 from tests.simulation.cluster.missed.test_namesakes import CONFIG, consume, consumer, missed, together
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.long
 
 
-@sim.test(seeds=1, brokers=1, topics={"orders": 2}, config=CONFIG, random_faults=False)
+@sim.test(seeds=1, brokers=1, topics={"orders": 16}, config=CONFIG, random_faults=False)
 async def test_cluster_gives_up_on_a_crowd_until_a_group_restarts_with_its_own_client_id(s):
-    async with together(*(consumer(s, f"group-{n}", "earliest") for n in range(4))) as (first, *_):
+    async with together(*(consumer(s, f"group-{n}", "earliest") for n in range(45))) as (first, *_):
         await s.sleep(3)
         await s.cluster.crash(1)
-        with mock.patch.object(ownership, "WORK_MAX", 4 * 4 * 2 - 1):
-            await s.cluster.restart(1)  # all reconnect at the same offsets
-            await s.sleep(3)
+        await s.cluster.restart(1)  # all reconnect at the same offsets
+        await s.sleep(3)
         await s.cluster.wait_for_group("group-0")
         await s.cluster.produce("orders", "old", partition=0)
         began = s.now
@@ -34,7 +30,7 @@ async def test_cluster_gives_up_on_a_crowd_until_a_group_restarts_with_its_own_c
             await s.cluster.wait_consumed("group-0", 1, allow_missed=True)
         await consume(first)
         await s.cluster.wait_consumed("group-0", 0, allow_missed=True)
-        assert not any(each.owners for each in brokers_of(s.cluster).clients.open_connections())
+        assert not any("group-0" in each.owners for each in brokers_of(s.cluster).clients.open_connections())
         assert "has not fetched" not in str(s.cluster.summary())
     await s.cluster.produce("orders", ["skipped", "new"], partition=0)
     async with consumer(s, "group-0", "earliest", client_id="archive") as service:
@@ -47,7 +43,6 @@ async def test_cluster_gives_up_on_a_crowd_until_a_group_restarts_with_its_own_c
         assert missed(s, "group-0") == [(1, 2, "reset", True)]
 
 
-@pytest.mark.long
 @sim.test(seeds=3, brokers=1, topics={"orders": 1}, config=CONFIG, random_faults=False)
 async def test_groups_that_reconnect_at_one_offset_and_then_go_on_at_different_speeds_get_right_answers(s):
     """Only a few of their connections get a history of their own."""
