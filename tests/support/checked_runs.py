@@ -96,5 +96,5 @@ def all_found(enough: Mapping[str, Found | None], runs: int) -> dict[str, Found]
             for each in json.loads(report.text)["findings"]:
                 cause = next(cause for cause in AnomalyCause if cause.sentence == each["cause"])
                 found[applications[report.seed // RUNS_MAX]].add((each["kind"], cause))
-                assert len(each["story"]) <= STORY_LINES_MAX, each["story"]
+                assert len(each["steps"]) <= STORY_LINES_MAX, each["steps"]
     return found

@@ -25,7 +25,9 @@ def verdict_of(ways, capsys, *options):
 def test_loss_under_acks_1_is_found_with_each_way_to_read_write_and_commit(ways, capsys):
     code, verdict = verdict_of(ways, capsys, "--fault=power", "--seed=6")
     assert code == 1
-    assert [(each["kind"], each["cause"]) for each in verdict["findings"]] == [("lost", AnomalyCause.RESULT_VANISHED)]
+    assert [(each["kind"], each["cause"]) for each in verdict["findings"]] == [
+        ("lost", str(AnomalyCause.RESULT_VANISHED))
+    ]
 
 
 def test_chosen_fault_that_never_took_place_is_reported_as_not_covered(capsys):
