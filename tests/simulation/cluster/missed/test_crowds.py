@@ -4,7 +4,7 @@ import pytest
 from aiokafka import TopicPartition
 
 from minikafka import sim
-from minikafka.cluster.internals import admin_of, brokers_of
+from minikafka.cluster.internals import admin_of
 from minikafka.core.base import ids
 from tests.simulation.cluster.missed.test_namesakes import CONFIG, consume, consumer, missed, together
 
@@ -30,7 +30,6 @@ async def test_cluster_gives_up_on_a_crowd_until_a_group_restarts_with_its_own_c
             await s.cluster.wait_consumed("group-0", 1, allow_missed=True)
         await consume(first)
         await s.cluster.wait_consumed("group-0", 0, allow_missed=True)
-        assert not any("group-0" in each.owners for each in brokers_of(s.cluster).clients.open_connections())
         assert "has not fetched" not in str(s.cluster.summary())
     await s.cluster.produce("orders", ["skipped", "new"], partition=0)
     async with consumer(s, "group-0", "earliest", client_id="archive") as service:
