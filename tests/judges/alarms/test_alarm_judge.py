@@ -1,8 +1,8 @@
 """A sample of the judge's seeds, and a false alarm that the sample must find."""
 
 import pytest
-from minikafka.cluster.reports.finding import Finding, rule
 
+from minikafka.cluster.findings.finding import Finding, rule
 from minikafka.cluster.reports import summary
 from tests.judges.alarms.runs import run_on_sockets, simulate
 
