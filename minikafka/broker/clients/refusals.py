@@ -15,6 +15,7 @@ from typing import NamedTuple
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.events import BatchOvertaken
 from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.log.producer_state import BATCHES_KEPT
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 lazy from minikafka.broker.clients.write import Write
@@ -218,12 +219,10 @@ def _compare_sequences(attempt: _Attempt, log: PartitionLog, batch: Batch, write
         return []
     attempt.is_open = False
     # A leader leaves a gap only before the first batch that it gets from a producer.
-    first_stored = log.producers.entries[batch.producer_id].batches[0][0]
-    return (
-        [_overtaking(attempt, write, write.start, has_left_gap=True)]
-        if refused < first_stored and attempt.records
-        else []
-    )
+    stored = log.producers.entries[batch.producer_id].batches
+    # The leader keeps only the latest batches, and a former leader can refuse a request long after its retry was stored.
+    has_left_gap = len(stored) < BATCHES_KEPT and refused < stored[0][0]
+    return [_overtaking(attempt, write, write.start, has_left_gap=True)] if has_left_gap and attempt.records else []
 
 
 def _compare_content(producer: _Producer, open_ranks: list[int], batch: Batch, write: Write) -> list[Overtaking]:

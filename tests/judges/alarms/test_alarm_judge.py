@@ -6,7 +6,8 @@ from minikafka.cluster.findings.finding import Finding, rule
 from minikafka.cluster.reports import summary
 from tests.judges.alarms.runs import run_on_sockets, simulate
 
-SEEDS = range(8)
+SEEDS = (*range(8), 12, 111)
+"""In the last two, a former leader refuses a request long after its retry was stored."""
 
 
 @pytest.mark.long

@@ -18,8 +18,11 @@ from minikafka.core.base.words import format_list
 _KEY_BYTES_MAX = 40
 _HASHES = frozendict(java="murmur2 (Java's default)", librdkafka="CRC32 (librdkafka's)", sarama="FNV-1a (Sarama's)")
 _MURMUR2 = frozendict(
-    librdkafka=Advice(cures.MURMUR2, Program(profiles.LIBRDKAFKA), "In librdkafka"),
-    sarama=Advice(cures.MURMUR2, Program(profiles.SARAMA), "In Go"),
+    librdkafka=(Advice(cures.MURMUR2, Program(profiles.LIBRDKAFKA), "In librdkafka"),),
+    sarama=(  # the hash balancer of kafka-go is FNV-1a, too
+        Advice(cures.MURMUR2, Program(profiles.SARAMA), "In Sarama"),
+        Advice(cures.MURMUR2, Program(profiles.KAFKA_GO), "In kafka-go"),
+    ),
 )
 _ARRIVALS = frozendict[bool | None, str](
     {
@@ -103,7 +106,7 @@ def _added_partitions(facts: Facts) -> Iterator[Finding]:
 def _different_hashes(facts: Facts) -> Iterator[Finding]:
     for _, split, fact in _find_splits(facts, "hashes"):
         hashes = [_state_hash(name, clients) for name, clients in split.hashes.items()]
-        advice = (Advice(cures.SAME_PARTITIONER), *(_MURMUR2[name] for name in split.hashes if name in _MURMUR2))
+        advice = (Advice(cures.SAME_PARTITIONER), *[*_MURMUR2[name] for name in split.hashes if name in _MURMUR2])
         yield Finding(t"{fact}, so their records have no order: {hashes}", advice)
 
 
