@@ -17,7 +17,7 @@ from minikafka.bench.run.admin_requests import INITIAL_VALUE
 from minikafka.bench.run.command_losses import CommandCount, CommandLosses
 from minikafka.bench.run.cure_sentences import spell_for_any_command, write_cures
 from minikafka.bench.run.fault_history import FaultHistory
-from minikafka.broker.clients.refusals import Overtaking, content_of
+from minikafka.broker.clients.refused_batches import Overtaking, content_of
 from minikafka.broker.clients.write import Write
 from minikafka.broker.clients.writes import OVERTAKINGS_MAX
 from minikafka.cluster.brokers import Brokers

@@ -25,6 +25,6 @@ Where to find the code
                               delivery_periods.py, record_sets.py, adoptions.py
     why was it skipped?       jumps.py
     why was it sent again?    handovers.py, departures.py
-    what became of a write?   writes.py, write.py, refusals.py
+    what became of a write?   writes.py, write.py, refused_batches.py
     coordinator_watcher.py    lets a service find its own clients
 """

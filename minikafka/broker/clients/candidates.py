@@ -9,7 +9,7 @@ from itertools import chain, islice
 
 from minikafka.broker.clients.connections import ClientConnection, ConnectionSlot, LogEdge, PartitionFetcher
 from minikafka.broker.clients.expected_fetch import ExpectedFetch
-from minikafka.broker.clients.expected_fetch_table import HOLD_MS, ExpectedFetchTable
+from minikafka.broker.clients.expected_fetch_table import ExpectedFetchTable
 
 CONNECT_MS = 1_000
 """A consumer connects to the leader within this time after it has got its offset, and closes all its connections within this time."""
@@ -23,17 +23,9 @@ def offer(
 ) -> dict[ConnectionSlot, ExpectedFetch]:
     """Make a fetcher's connection a candidate for the slots of some expected fetches, and return those that it may fill."""
     connection, offered = fetcher.connection, {}
-    newest_ms = max(
-        (each.offset_request.arrived_ms for each in namesakes if each.offset_request and not each.started_fetchers),
-        default=0,
-    )
     for expected in namesakes:
-        is_older = connection.first_fetch_ms < expected.consumer.first_seen_ms
-        if expected.is_held or (is_older and expected.consumer.member_id):
+        if expected.is_held:  # it has no offset yet (aiokafka: misses 93)
             continue
-        # A consumer that was already silent for long when a later one asked is probably paused.
-        is_silent = expected.offset_request and expected.at_ms + HOLD_MS <= newest_ms <= connection.first_lookup_ms
-        is_unlikely = is_older or (is_silent and not (expected.started_fetchers or expected.is_served()))
         for slot in _slots_for(expected, fetcher):
             is_late = slot.rivals_until_ms <= connection.opened_ms or slot.opened_ms + RECONNECT_MS <= fetcher.began_ms
             is_free = (
@@ -43,9 +35,10 @@ def offer(
             )
             if not (is_free or (slot.is_weak and expected.has_presumed_fetchers())):
                 continue
+            # A consumer has one isolation level (aiokafka: misses 3094).
             others = [other for other in _other_filled_slots(slot) if not _has_isolation_level(other, connection)]
             own = connection.partitions.values()
-            fits_all = not (is_unlikely or others) and all(fits(expected_fetches, slot, each) for each in own)
+            fits_all = not others and all(fits(expected_fetches, slot, each) for each in own)
             if fits_all or (is_free and not slot.is_optional and not any(each.is_confirmed for each in others)):
                 slot.add(connection, fits=fits_all)
                 offered[slot] = expected
@@ -67,6 +60,7 @@ def _slots_for(expected: ExpectedFetch, fetcher: PartitionFetcher) -> Iterator[C
     opened_ms = expected.at_ms if is_start else fetcher.began_ms
     until_ms = opened_ms + (CONNECT_MS if is_start else RECONNECT_MS)
     for latest in (running if expected.is_revoked else running or slots)[-1:]:
+        # Under KIP-848, librdkafka can lose a partition before it has fetched it (`test_default_client_ids.py`).
         if latest.is_unused or (is_start and latest.is_weak):
             latest.reopen(opened_ms, until_ms)
         if all(match.is_open or match.has_left for match in latest.matches):
@@ -74,8 +68,6 @@ def _slots_for(expected: ExpectedFetch, fetcher: PartitionFetcher) -> Iterator[C
                 yield latest
             if latest.may_be_vacant or all(match.is_open for match in latest.matches):
                 return
-    if consumer.may_have_left and all(reader.has_left for reader in consumer.latest_readers):
-        return
     for slot in [slot for slot in consumer.slots if not slot.is_open][:-_FORMER_SLOTS_MAX]:
         del consumer.slots[slot]
     is_optional = (
@@ -124,7 +116,7 @@ def _has_isolation_level(slot: ConnectionSlot, connection: ClientConnection) -> 
 
 
 def _reset_edge_of(slot: ConnectionSlot) -> LogEdge | None:
-    """Return the consumer's `auto.offset.reset`, if its other connections have shown it."""
+    """Return the consumer's `auto.offset.reset`, if its other connections have shown it (aiokafka: misses 126)."""
     for other in _other_filled_slots(slot):
         first, *rest = (other.reset_edges.get(match) for match in other.matches)
         if first is not None and all(each == first for each in rest):
@@ -133,7 +125,7 @@ def _reset_edge_of(slot: ConnectionSlot) -> LogEdge | None:
 
 
 def _chosen_ms(fetcher: PartitionFetcher) -> int:
-    """Return when a client chose the offset of a fetcher's last move."""
+    """Return when a client chose the offset of a fetcher's last move, which can be long before it (aiokafka: crowds 208)."""
     edge = fetcher.run_origin
     lookup = None if edge is None else fetcher.connection.lookups.get((fetcher.partition, edge))
     return fetcher.move.at_ms if lookup is None else lookup.at_ms

@@ -141,7 +141,7 @@ class CommitFollower:
         )
         if not (is_known or starting or explaining or is_running):
             return False
-        # A position in a deleted topic says nothing about the connections that read the new one.
+        # A position in a deleted topic says nothing about the connections that read the new one (aiokafka: misses 1322).
         may_be_former = progress.committed is None and move.offset in (progress.former_positions or ())
         if explaining and move.offset != progress.committed and not (may_precede_fetch or may_be_former):
             self._settle(
@@ -179,7 +179,10 @@ class CommitFollower:
         ]
 
     def _may_precede_fetch(self, progress: GroupProgress, topic_id: TopicId, offset: Offset) -> bool:
-        """Return True if a consumer may commit its first position before it fetches, which identifies no connection."""
+        """Return True if a consumer may commit its first position before it fetches, which identifies no connection.
+
+        aiokafka does that (crowds 80).
+        """
         expected = progress.asked
         if expected is None or expected.offset_request is None:
             return False
@@ -235,7 +238,8 @@ class CommitFollower:
             fetcher for fetcher in fetchers if any(start < move.offset <= end for start, end, _ in fetcher.sent())
         ]
         if not (fitting or consumer.member_id) and 0 < move.offset != progress.committed:
-            # The consumer has sought to the end of the log. A reader at `latest` would have looked that offset up.
+            # The consumer has sought to the end of the log (aiokafka: misses 6298). A reader at `latest` would have
+            # looked that offset up.
             fitting = [
                 fetcher
                 for fetcher in fetchers
@@ -250,7 +254,7 @@ class CommitFollower:
         chosen = [each for each in running if each in namesakes and each.connection.broker == latest.broker]
         chosen = chosen or [each for each in fitting if each.connection is latest]
         if consumer.client_id != latest.client_id:  # the producer of a transaction stands for an unknown consumer
-            consumer = latest.owners.get(consumer.group) or Consumer(consumer.group, latest, now_ms)
+            consumer = latest.owners.get(consumer.group) or Consumer(consumer.group, latest)
         others = (each.connection for each in namesakes if each not in chosen and not each.connection.owners)
         former = {each for each in others if not each.is_open or each.broker != latest.broker}
         predecessors = [each for each in namesakes if each.connection in former]

@@ -128,7 +128,6 @@ class Consumer(Struct, eq=False):
 
     group: str
     connection: ClientConnection
-    first_seen_ms: int
     last_seen_ms: int = 0
     member_id: str = ""
     lifetime: MemberLifetime | None = None
@@ -486,7 +485,6 @@ class ClientConnection(Struct, eq=False):
     is_proven: bool = False
     slots: dict[ConnectionSlot, None] = {}
 
-    first_lookup_ms: float = inf
     first_fetch_ms: float = inf
     last_fetch_ms: int = NO_POSITION
     is_read_committed: bool = False
@@ -566,7 +564,6 @@ class ClientConnection(Struct, eq=False):
 
     def on_lookup(self, partition: TopicPartition, edge: LogEdge, lookup: Lookup) -> None:
         """Note that ListOffsets has returned the start or the end of a log."""
-        self.first_lookup_ms = min(self.first_lookup_ms, lookup.at_ms)
         put_newest(self.lookups, (partition, edge), lookup)
 
     def on_share_fetch(self) -> None:

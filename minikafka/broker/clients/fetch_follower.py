@@ -21,7 +21,7 @@ lazy from minikafka.core.log.partition_log import PartitionLog
 
 
 class FetchFollower:
-    """Follows the positions of consumers."""
+    """Follows the positions of consumers. A run is the offsets that a fetcher is sent without a gap, in one epoch."""
 
     def __init__(self, ledger: GroupLedger) -> None:
         self._ledger = ledger
@@ -29,7 +29,7 @@ class FetchFollower:
     def on_fetch(
         self, connection: ClientConnection, key: FetchKey, offset: Offset, replica: Replica
     ) -> PartitionFetcher | None:
-        """Begin a run, unless the offset is out of range. Call this only if a fetch may not continue the last run."""
+        """Begin a run, unless the offset is out of range. Call this only if a fetch might not continue the last run."""
         log, partition, fetcher = replica.log, replica.topic_partition, connection.fetchers.get(key)
         if fetcher is not None and fetcher.topic_id != replica.topic_id:
             del connection.fetchers[key]
@@ -65,7 +65,7 @@ class FetchFollower:
     def _drop_pending(self, fetcher: PartitionFetcher, offset: Offset) -> None:
         for hypothesis in (
             hypothesis
-            for each in self._followers(fetcher)
+            for each in self._caught_up_groups(fetcher)
             for hypothesis in each.hypotheses
             if fetcher in hypothesis.cursors
         ):
@@ -99,19 +99,19 @@ class FetchFollower:
                 return
 
     def _jump(self, fetcher: PartitionFetcher, offset: Offset, log: PartitionLog) -> None:
-        followers = self._followers(fetcher)
+        following = self._caught_up_groups(fetcher)
         fetcher.begin_run(offset)
         self._note_move(fetcher, log)
         for hypothesis in (
-            hypothesis for progress in followers for hypothesis in progress.hypotheses if fetcher in hypothesis.cursors
+            hypothesis for progress in following for hypothesis in progress.hypotheses if fetcher in hypothesis.cursors
         ):
             hypothesis.cursors[fetcher] = offset
         taken = self._ledger.ownership.on_moved(fetcher)
-        for progress in followers:
+        for progress in following:
             if progress.group not in taken:
                 progress.jump(fetcher, fetcher.move)
         for slot in list(fetcher.slots):
-            if any(progress.exceeds_limit and progress.group == slot.consumer.group for progress in followers):
+            if any(progress.exceeds_limit and progress.group == slot.consumer.group for progress in following):
                 self._ledger.give_up(slot.consumer)
 
     def _note_move(self, fetcher: PartitionFetcher, log: PartitionLog) -> None:
@@ -126,20 +126,20 @@ class FetchFollower:
         epoch, start, end = log.epochs.latest_epoch, log.log_start_offset, log.log_end_offset
         fetcher.note_move(Move(offset, epoch, start, found_ms, refused, end, connection.last_fetch_ms), origin)
 
-    def _followers(self, fetcher: PartitionFetcher) -> list[GroupProgress]:
+    def _caught_up_groups(self, fetcher: PartitionFetcher) -> list[GroupProgress]:
         """Return the entries that follow a fetcher, ready for a change."""
         groups = self._ledger.reads(fetcher.topic_id, fetcher.partition.partition).groups
         names = dict.fromkeys(slot.consumer.group for slot in fetcher.slots)
-        followers = [groups[name] for name in names if name in groups]
-        for progress in followers:
+        following = [groups[name] for name in names if name in groups]
+        for progress in following:
             progress.catch_up(ends_steady=True)
-        return followers
+        return following
 
     def on_sent(self, fetcher: PartitionFetcher, batches: Sequence[Batch], records_end: Offset) -> None:
         """Continue a run with batches that may be of a new epoch; `records_end` is 0 for only markers."""
         for batch in batches:
             if batch.leader_epoch != fetcher.epoch and fetcher.start < fetcher.end:
-                self._followers(fetcher)
+                self._caught_up_groups(fetcher)
                 fetcher.begin_run(fetcher.end)
             fetcher.advance(batch.next_offset, batch.leader_epoch)
         fetcher.advance(fetcher.end, fetcher.epoch, records_end)

@@ -219,7 +219,7 @@ class ClientHistory:
         now_ms = self._steady_ms()
         self._member_requests += 1
         member = self.members_of(name).get(member_id) or self._add_member(key, client_id or "", now_ms)
-        self.ledger.group(name)
+        self.ledger.group(name)  # so that the ledger forgets other groups first
         member.on_request(self._member_requests, record_id, now_ms)
         if key not in (memberships := (connection or self._caller(client_id)).memberships):
             put_newest(memberships, key, Membership(), _CLIENTS_MAX)
@@ -240,7 +240,7 @@ class ClientHistory:
 
     def _consumer(self, name: str, connection: ClientConnection) -> Consumer:
         if name not in connection.consumers:
-            consumer, group = Consumer(name, connection, self._steady_ms()), self.ledger.groups.get(name)
+            consumer, group = Consumer(name, connection), self.ledger.groups.get(name)
             put_newest(connection.consumers, name, consumer, _CLIENTS_MAX)
             if group is not None:
                 group.on_new_consumer(consumer)

@@ -194,7 +194,7 @@ class Hypothesis(Struct, eq=False):
         """Follow a fetcher that has started for an expected fetch."""
         offset, request = move.offset, expected.offset_request
         if request is not None and request.topic_id != fetcher.topic_id and self.expected_fetch is None:
-            request = None  # it was answered long ago, for a topic that has been deleted
+            request = None  # it was answered long ago, for a topic that has been deleted (aiokafka: misses 270)
         is_same = self.has_position and (expected.consumer is self.consumer or fetcher in self.cursors)
         if request is None:
             # Without a membership, a consumer that reconnects to its coordinator looks like a new one.
@@ -376,7 +376,10 @@ class Hypothesis(Struct, eq=False):
             self._note_jump("commit", origin, move, past, log_end)
 
     def confirm(self, offset: Offset, producer_id: ProducerId | None = None) -> None:
-        """Confirm the pending records that a commit passes, and abandoned ones if it can mean only those."""
+        """Confirm the pending records that a commit passes, and abandoned ones if it can mean only those.
+
+        `test_commit_after_a_reset_confirms_the_record_that_the_application_was_holding` has such a consumer.
+        """
         if not self.start <= offset <= self.end and any(start < offset <= end for start, end, _ in self.abandoned):
             late = RecordSet(self.abandoned).between(self.known_from, offset)
             self.pending = sorted(RecordSet(self.pending) | late)

@@ -130,7 +130,10 @@ class Ownership:
         ]
 
     def _merge_slots(self, slot: ConnectionSlot) -> None:
-        """Merge a consumer's slots at one broker, because it has turned out to fetch several partitions on one connection."""
+        """Merge a consumer's slots at one broker, because it has turned out to fetch several partitions on one connection.
+
+        kafka-go opens a connection for each partition, and librdkafka does not (`test_default_client_ids.py`).
+        """
         slots = (other for other in slot.consumer.slots if other.broker == slot.broker and not other.is_optional)
         running = sorted((other for other in slots if other.is_open), key=lambda each: not each.is_confirmed)
         for spare in (each for each in running[1:] if not each.is_confirmed):
@@ -174,7 +177,7 @@ class Ownership:
         if (progress := self._groups.progress_of(expected, fetcher)) is not None:
             progress.follow_start(expected, slot, fetcher)
             self._groups.on_followed(progress, expected.consumer)
-        if is_needed:  # the connection had begun with a partition that the member had lost
+        if is_needed:  # the connection had begun with a partition that the member had lost (aiokafka: misses 7651)
             slot.require()
             self._solve([slot], [fetcher.connection])
 
@@ -235,7 +238,10 @@ class Ownership:
         self._solve(changed, former)
 
     def review(self, slot: ConnectionSlot) -> None:
-        """Exclude the matches that go on after the consumer has left, and those that have left while it goes on."""
+        """Exclude the matches that go on after the consumer has left, and those that have left while it goes on.
+
+        Restarted consumers need both rules (aiokafka: misses 190 and 1322).
+        """
         consumer, coordinator = slot.consumer, slot.consumer.connection
         has_left = coordinator.has_left and (consumer.has_left_group or not consumer.member_id)
         for connection in [match for match in slot.matches if match.consumer is None]:

@@ -1,6 +1,6 @@
 """The latest writes of clients, and what became of their responses. Times are steady.
 
-A write is the range of offsets of one batch. Nothing is decoded here; `refusals.py` does that after a refusal.
+A write is the range of offsets of one batch. Nothing is decoded here; `refused_batches.py` does that after a refusal.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from minikafka.broker.clients.write import Write
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.records.batch import Batch
-lazy from minikafka.broker.clients.refusals import Overtaking, Refusals
+lazy from minikafka.broker.clients.refused_batches import Overtaking, Refusals
 lazy from minikafka.broker.ledgers import Restoration
 lazy from minikafka.core.base.events import BatchOvertaken
 lazy from minikafka.core.log.partition_log import PartitionLog

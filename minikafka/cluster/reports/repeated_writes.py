@@ -6,7 +6,7 @@ from itertools import takewhile
 from operator import attrgetter
 from typing import NamedTuple
 
-from minikafka.broker.clients.refusals import Overtaking, content_of
+from minikafka.broker.clients.refused_batches import Overtaking, content_of
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.duplicates.duplicate import Duplicate
 from minikafka.cluster.duplicates.duplicate_records import index_writes

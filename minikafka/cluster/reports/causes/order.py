@@ -6,7 +6,7 @@ from string.templatelib import Template
 
 from minikafka.advice import cures, profiles
 from minikafka.advice.wording import Program
-from minikafka.broker.clients.refusals import Overtaking
+from minikafka.broker.clients.refused_batches import Overtaking
 from minikafka.cluster.duplicates.split_keys import SplitKeys
 from minikafka.cluster.findings.finding import Advice, Finding, Level, rule
 from minikafka.cluster.findings.sentences import Client

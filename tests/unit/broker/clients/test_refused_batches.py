@@ -5,7 +5,7 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.broker.clients.refusals import COMPARED_RECORDS_MAX, Refusals
+from minikafka.broker.clients.refused_batches import COMPARED_RECORDS_MAX, Refusals
 from minikafka.broker.clients.write import Write
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition

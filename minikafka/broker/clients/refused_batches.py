@@ -198,7 +198,8 @@ class Refusals:
         by_content: list[int] = []
         for rank, attempt in enumerate(producer.attempts):
             if attempt.partition != write.partition:
-                by_content += [rank] * (attempt.is_open and attempt.may_change_partition)
+                if attempt.is_open and attempt.may_change_partition:
+                    by_content.append(rank)
             elif not attempt.is_open or attempt.is_over(log, batch):
                 attempt.is_open = False
             elif attempt.has_sequence_of(batch) and not attempt.may_have_lost_sequence_to(batch):
