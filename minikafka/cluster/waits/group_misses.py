@@ -28,7 +28,8 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
         if group.coordinator is not None and group.state != "Dead":
             group = GroupWorkReader(brokers, KnownClients(brokers), group).group_with_all_partitions()
             offsets = {key: each.committed for key, each in group.offsets.items()}
-            topics = {key.topic for key in offsets}
+            # A re-created topic has no offsets, and its consumer asks for none (aiokafka: misses 170226).
+            topics = {key.topic for key in (*offsets, *(known.former_positions if known else ()))}
             # A consumer with `assign()` can seek in one partition, and ask for its offsets only in the others.
             for each in () if known is None or group.protocol_type else known.progress.values():
                 if (each.expected_fetch or (known and known.is_given_up)) and each.partition.topic in topics:

@@ -15,6 +15,7 @@ from tests.judges.misses.runs import run_on_sockets, simulate
 SEEDS = (0, 1, 7, 54, 57, 67, 93, 126, 129, 166, 190, 205, 243, 269, 270, 317, 324, 348, 415, 420, 421, 451)
 SEEDS += (752, 790, 831, 1021, 1022, 1307, 1322, 1391, 1657, 1799, 1884, 2089, 2218)
 SEEDS += (2367, 2445, 2566, 2589, 2627, 2628, 3094, 3099, 3398, 3993, 5481, 6298, 6928, 7548, 7584, 7651, 8423, 8830)
+SEEDS += (170226,)
 """From 7 on, each has shown a bug, most of them with `assign()` or a re-created topic."""
 
 
