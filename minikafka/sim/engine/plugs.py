@@ -74,10 +74,13 @@ class Patches:
             self.patch_attribute(owner, name, self.choose_by_thread(replacement, getattr(owner, name)))
 
     def choose_by_thread(self, in_run: Callable[..., Any], elsewhere: Callable[..., Any]) -> Callable[..., Any]:
-        """Return a function that calls `in_run` in the run's thread, and `elsewhere` in all others."""
+        """Return a function that calls `in_run` in the run's thread, and `elsewhere` in all others.
+
+        It calls `elsewhere` after the run, too, because a lazy import keeps the function that it has found first.
+        """
 
         def call(*args: Any, **kwargs: Any) -> Any:
-            return (in_run if get_ident() == self.thread else elsewhere)(*args, **kwargs)
+            return (in_run if get_ident() == self.thread and not self.over else elsewhere)(*args, **kwargs)
 
         return call
 

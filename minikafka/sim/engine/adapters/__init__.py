@@ -1,7 +1,4 @@
-"""Patches for single libraries, in addition to the general plugs.
-
-The adapters for aiokafka and aiohttp patch their library only if it is imported before the run starts.
-"""
+"""Patches for single libraries, in addition to the general plugs."""
 
 from minikafka.sim.engine.adapters.aiohttp import clear_aiohttp_date_cache
 from minikafka.sim.engine.adapters.aiokafka import make_aiokafka_deterministic

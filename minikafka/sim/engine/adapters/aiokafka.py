@@ -6,30 +6,39 @@ Tested with aiokafka 0.12 to 0.15. The tests of this module fail if a release mo
 import gc
 import sys
 import zlib
+from functools import partial
+from types import ModuleType
 from typing import Any, override
 
 lazy import aiokafka
 lazy import aiokafka.conn
 
+from minikafka.sim.engine.import_watch import adapt_module_once_loaded
 lazy from minikafka.sim.engine.loop import SimLoop
 lazy from minikafka.sim.engine.plugs import Patches
 
 
 def make_aiokafka_deterministic(loop: SimLoop, patches: Patches) -> None:
     """Give records virtual timestamps, and give sets of aiokafka's tuples a fixed order."""
-    _patch_record_timestamps(loop, patches)
-    structs = sys.modules.get("aiokafka.structs")
-    if structs is not None:
-        if sys.flags.hash_randomization:
-            # Sets of partitions iterate in the order of salted string hashes. Without salt, as
-            # in a worker, the order is fixed already, and the built-in hash is faster.
-            patches.patch_function_in_run(structs.TopicPartition, "__hash__", _partition_hash)
-        # `ClusterMetadata.brokers()` is a set of these tuples. A fixed order also keeps
-        # the seeds that users have noted.
-        patches.patch_function_in_run(structs.BrokerMetadata, "__hash__", _broker_hash)
-    producer = sys.modules.get("aiokafka.producer.producer")
-    if producer is not None:
-        _ClientIdCounter(producer.AIOKafkaProducer, patches)
+    adapt_module_once_loaded(
+        "aiokafka.producer.message_accumulator", partial(_patch_record_timestamps, loop, patches), patches
+    )
+    adapt_module_once_loaded("aiokafka.structs", partial(_patch_hashes, patches), patches)
+    adapt_module_once_loaded("aiokafka.producer.producer", partial(_count_client_ids, patches), patches)
+
+
+def _patch_hashes(patches: Patches, structs: ModuleType) -> None:
+    if sys.flags.hash_randomization:
+        # Sets of partitions iterate in the order of salted string hashes. Without salt, as
+        # in a worker, the order is fixed already, and the built-in hash is faster.
+        patches.patch_function_in_run(structs.TopicPartition, "__hash__", _partition_hash)
+    # `ClusterMetadata.brokers()` is a set of these tuples. A fixed order also keeps
+    # the seeds that users have noted.
+    patches.patch_function_in_run(structs.BrokerMetadata, "__hash__", _broker_hash)
+
+
+def _count_client_ids(patches: Patches, producer: ModuleType) -> None:
+    _ClientIdCounter(producer.AIOKafkaProducer, patches)
 
 
 class _ClientIdCounter:
@@ -71,11 +80,8 @@ def mark_clients_closed(loop: SimLoop) -> None:
             client._reader = None
 
 
-def _patch_record_timestamps(loop: SimLoop, patches: Patches) -> None:
+def _patch_record_timestamps(loop: SimLoop, patches: Patches, module: ModuleType) -> None:
     """Pass a virtual timestamp to the compiled record builders, which read the C clock."""
-    module = sys.modules.get("aiokafka.producer.message_accumulator")
-    if module is None:
-        return
     real = module.BatchBuilder.append
 
     def append_with_virtual_timestamp(self: Any, *, timestamp: int | None, **kw: Any) -> Any:

@@ -2,6 +2,8 @@
 
 import asyncio
 import gc
+import subprocess
+import sys
 import warnings
 from typing import Any
 
@@ -104,3 +106,32 @@ def test_unclosed_clients_do_not_warn_after_the_run(fails: bool) -> None:
         del result
         gc.collect()
     assert [str(each.message) for each in shown] == []
+
+
+SCRIPT = """
+{lazy}from socket import gethostname
+{lazy}from aiokafka import AIOKafkaProducer
+from minikafka import sim
+
+async def sell(bootstrap):
+    async with AIOKafkaProducer(bootstrap_servers=bootstrap, acks="all") as producer:
+        await producer.send_and_wait("orders", gethostname().encode())
+
+async def scenario(s):
+    await s.cluster.create_topic("orders")
+    await s.host("shop").spawn(sell(s.bootstrap_servers))
+    assert [record.value for record in s.cluster.records("orders")] == [b"shop"]
+
+results = [sim.run(scenario, seed=1) for _ in range(2)]
+assert not any(result.error for result in results), results[0].error
+print(*(result.hash for result in results), gethostname())
+"""
+
+
+@pytest.mark.long
+def test_lazy_imports_give_the_run_of_ordinary_ones() -> None:
+    eager, *others = (
+        subprocess.check_output([sys.executable, "-X", f"lazy_imports={mode}", "-c", SCRIPT.format(lazy=lazy)])
+        for lazy, mode in (("", "normal"), ("lazy ", "normal"), ("", "all"))
+    )
+    assert others == [eager, eager]
