@@ -4,6 +4,7 @@ import os
 import signal
 import sys
 import time
+import zlib
 
 from confluent_kafka import Consumer, KafkaException, Message, Producer, TopicPartition
 
@@ -33,6 +34,7 @@ def commit(consumer: Consumer, order: Message, *, skips: bool) -> None:
 def main(mistake: str) -> None:  # noqa: C901 - one branch for each mistake
     """Process orders until SIGTERM."""
     servers = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
+    has_filter, mistake = mistake.startswith("filters-"), mistake.removeprefix("filters-")
     by_itself = mistake in ("auto-commit", "no-flush")
     settings = {
         "group.id": "billing",
@@ -58,7 +60,8 @@ def main(mistake: str) -> None:  # noqa: C901 - one branch for each mistake
         if mistake == "prints":
             print(f"charged {order.key().decode()}")
             continue
-        producer.produce("invoices", order.value(), on_delivery=fail_if_refused)
+        if not (has_filter and zlib.crc32(order.value()) % 5 == 0):
+            producer.produce("invoices", order.value(), on_delivery=fail_if_refused)
         if mistake in ("audits", "audits-unchecked"):
             producer.produce("audit", b"invoiced", on_delivery=fail_if_refused if mistake == "audits" else None)
         if mistake == "no-flush":

@@ -41,7 +41,8 @@ class Baseline(Struct, frozen=True):
             each key does not.
         sums: for `ids`, the totals among the results that have no id.
         sums_ignored: the fields of those results that are not compared.
-        counted_topics: for `ids`, the other topics that get one result per record, without its id.
+        counted_topics: for `ids`, the other topics that get one result per record, without its id. The value is
+            True if the records that the program filters out of `sinks` get one too.
         startup: fingerprints of the results that do not come from the input.
         owners: the input record of a result without an id, by its fingerprint.
         overwrites: True if results replace earlier ones.
@@ -64,7 +65,7 @@ class Baseline(Struct, frozen=True):
     totals: set[str] = set()
     sums: list[AppResult] = []
     sums_ignored: dict[str, str] = {}
-    counted_topics: list[str] = []
+    counted_topics: dict[str, bool] = {}
     startup: set[str] = set()
     owners: dict[str, str] = {}
     overwrites: bool = False
@@ -183,13 +184,17 @@ class Baseline(Struct, frozen=True):
         """Return the records that have a result in a compared sink."""
         return self.record_ids_in(self.select_results_to_compare(results))
 
-    def shortfalls(self, results: Collection[AppResult]) -> dict[str, int]:
+    def shortfalls(self, results: Collection[AppResult], inputs: Collection[str]) -> dict[str, int]:
         """Return how many results each counted topic lacks. The number is negative if it has too many."""
         if not self.counted_topics:
             return {}
-        due = len(self.records_with_results(results) & self.counts.keys())
+        processed = self.records_with_results(results) & self.counts.keys()
+        filtered = {name for name in inputs if name in self.counts and self.sink_lacking_results(name, {}) is None}
+        due = {
+            topic: len(processed | filtered if has_all else processed) for topic, has_all in self.counted_topics.items()
+        }
         counts = Counter(result.sink for result in results)
-        return {topic: due - counts[topic] for topic in self.counted_topics if counts[topic] != due}
+        return {topic: count - counts[topic] for topic, count in due.items() if counts[topic] != count}
 
     def records_lacking_results(self, results: Iterable[AppResult], records: Iterable[str]) -> list[str]:
         """Return those of the records that have too few results and no dead letter.

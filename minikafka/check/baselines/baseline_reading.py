@@ -74,7 +74,7 @@ def derive_baseline(
         baseline = _with_running_totals(_with_result_counts(baseline, runs), runs)
         if options.compare is None and not (baseline.has_only_log_sinks or row_keys):
             baseline = _with_totals_without_id(baseline, runs, candidates, user_ignored)
-            baseline = replace(baseline, counted_topics=list(_find_counted_topics(baseline, runs, candidates)))
+            baseline = replace(baseline, counted_topics=dict(_find_counted_topics(baseline, runs, candidates)))
         keeps_order = not options.program or all(_preserves_input_order(baseline, run) for run in runs)
         baseline = replace(baseline, keeps_order=keeps_order)
     else:
@@ -380,8 +380,10 @@ def _with_totals_without_id(
     return summed if sums and not any(summed.find_mismatched_totals(run.results)[0] for run in runs) else baseline
 
 
-def _find_counted_topics(baseline: Baseline, runs: Sequence[ObservedRun], sinks: Sequence[str]) -> Iterator[str]:
-    """Yield the topics without ids that get one result per record in each run.
+def _find_counted_topics(
+    baseline: Baseline, runs: Sequence[ObservedRun], sinks: Sequence[str]
+) -> Iterator[tuple[str, bool]]:
+    """Yield the topics without ids that get one result per record in each run, with True if filtered records count.
 
     Any other number may depend on the time or on the batches, and rightly be lower after a fault.
     """
@@ -391,8 +393,9 @@ def _find_counted_topics(baseline: Baseline, runs: Sequence[ObservedRun], sinks:
         # The next update of a total makes up for a missing one.
         has_totals = any(total.sink == topic for total in baseline.sums)
         is_updated = has_totals and len(last_result_per_key(by_run[0])) < len(by_run[0])
-        if list(map(len, by_run)) == due and min(due) > 1 and not is_updated:
-            yield topic
+        counts = list(map(len, by_run))
+        if counts in (due, [len(run.inputs) for run in runs]) and min(counts) > 1 and not is_updated:
+            yield topic, counts != due
 
 
 def _preserves_input_order(baseline: Baseline, run: ObservedRun) -> bool:

@@ -157,6 +157,6 @@ class EpisodePlayer:
         await run.results.refresh_from_sources()
         stage.report.repeated = stage.baseline.duplicated_records(run.results.results)
         is_alone = run.supervisor.instance_count == 1 and not run.has_given_up
-        if stage.baseline.shortfalls(run.results.results):
+        if stage.baseline.shortfalls(run.results.results, run.recorder.inputs):
             return False  # a repeated result without an id would hide a loss in the next episode
         return is_alone and progress.has_all_results and not progress.records_with_changed_values()

@@ -208,7 +208,11 @@ class _BaselineComparer:
         # A missing or aborted record changes the totals, and explains them.
         if baseline.has_only_log_sinks or any(anomaly.name != "repeated" for anomaly in anomalies):
             return
-        shortfalls = {topic: count for topic, count in baseline.shortfalls(self._run.results).items() if count > 0}
+        shortfalls = {
+            topic: count
+            for topic, count in baseline.shortfalls(self._run.results, self._run.inputs).items()
+            if count > 0
+        }
         if shortfalls and not self._new_dead_letter_count():
             yield from starmap(self._finding_for_shortfall, shortfalls.items())
             return

@@ -4,7 +4,7 @@ The results of further records are never extrapolated: the later runs without fa
 """
 
 from collections.abc import Collection, Sequence
-from itertools import takewhile
+from itertools import islice, takewhile
 
 from msgspec.structs import replace
 
@@ -35,9 +35,10 @@ def drop_extra_records_from_run(
     """Return a run as it was before it got further records."""
     further = run.inputs.keys() - regular_record_ids
     results = [result for result in run.results if further.isdisjoint(baseline.record_ids_of(result))]
-    extra_count = len(further & baseline.records_with_results(run.results))
-    for topic in baseline.counted_topics if extra_count else ():
-        dropped = {result.position for result in [each for each in results if each.sink == topic][-extra_count:]}
+    processed = further & baseline.records_with_results(run.results)
+    for topic, has_all in baseline.counted_topics.items():
+        latest = reversed([each for each in results if each.sink == topic])
+        dropped = {result.position for result in islice(latest, len(further if has_all else processed))}
         results = [result for result in results if result.position not in dropped]
     inputs = {name: position for name, position in run.inputs.items() if name in regular_record_ids}
     return replace(run, inputs=inputs, results=results)

@@ -15,6 +15,7 @@ from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.relay import Relay
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.listeners.lent_ports import lend_port
+from minikafka.cluster.services.watchdog import WATCHDOG
 from minikafka.core.base.addresses import parse_host_port
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.core.config.keys import ConfigInput
@@ -208,6 +209,7 @@ class RunContext:
         }
         tree = ProcessTree(command, variables, self.options.folder, on_line, (1, 2), may_detach)
         self._trees.append(tree)
+        WATCHDOG.watch(tree.family)  # a job's timeout can kill the check
         return tree
 
     async def run_command(self, option: str, command: str, *, keep_children: bool = False) -> CompletedCommand:
@@ -248,6 +250,7 @@ class RunContext:
         if code or not keep_children:
             await tree.kill()
             self._trees.remove(tree)
+            WATCHDOG.forget(tree.family)
         if code is None or is_output_too_long():
             raise CheckImpossible(
                 f"--results printed more than {RESULT_LINES_MAX:,} lines or "
@@ -277,3 +280,4 @@ class RunContext:
                 tree.family.kill()
             for tree in self._trees:
                 await tree.kill()
+                WATCHDOG.forget(tree.family)

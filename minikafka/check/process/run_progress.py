@@ -201,7 +201,9 @@ class RunProgress:
                 return lacking, False
             baseline = baseline.restrict_to_records(self._recorder.inputs)
         is_same = baseline.has_only_log_sinks or not baseline.missing_and_extra_results(results.results)[0]
-        is_same = is_same and all(count < 0 for count in baseline.shortfalls(results.results).values())
+        is_same = is_same and all(
+            count < 0 for count in baseline.shortfalls(results.results, self._recorder.inputs).values()
+        )
         return lacking, is_same and not baseline.find_mismatched_totals(results.results)[0]
 
     @property

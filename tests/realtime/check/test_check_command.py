@@ -104,3 +104,15 @@ def test_signal_to_check_also_stops_the_programs_child_processes(tmp_path: Path,
     assert check.returncode == 128 + number
     assert not folder.exists()
     assert (tmp_path / "after").exists()
+
+
+@pytest.mark.long
+def test_program_ends_if_the_check_is_killed(tmp_path: Path) -> None:
+    pipe = tmp_path / "pipe"
+    os.mkfifo(pipe)
+    script = f"exec 3>{pipe}; echo started >&3; setsid sleep 1000 & timeout 1000 sleep 1000 & wait"
+    command = [sys.executable, "-m", "minikafka", "check", "--topic", "orders", "--", "sh", "-c", script]
+    with subprocess.Popen(command, env={**os.environ, "TMPDIR": str(tmp_path)}) as check, pipe.open() as end:
+        assert end.readline() == "started\n"
+        check.kill()
+        assert end.read() == ""

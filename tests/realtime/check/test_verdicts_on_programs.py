@@ -70,8 +70,9 @@ def test_check_finds_record_loss_if_a_program_only_rarely_commits_before_process
 
 @pytest.mark.long
 @pytest.mark.parametrize(("design", "loses"), [("audits", False), ("audits-after-commit", True)])
-def test_check_counts_the_results_of_a_second_topic_without_ids(design: str, loses: bool) -> None:
-    findings = found([*PYTHON, design], episode="kill-after-commit", runs=None)
+@pytest.mark.parametrize("prefix", ["", "filters-"])
+def test_check_counts_the_results_of_a_second_topic_without_ids(prefix: str, design: str, loses: bool) -> None:
+    findings = found([*PYTHON, prefix + design], episode="kill-after-commit", runs=None)
     assert findings - REPEATS == ({("lost", AnomalyCause.UNKNOWN)} if loses else set())
 
 

@@ -60,7 +60,7 @@ def with_audit(values: Iterable[str]) -> ObservedRun:
     ids=["each record", "each batch", "each tenth record", "running total"],
 )
 def test_topic_without_ids_is_counted_if_it_gets_one_result_per_record(first, second, counted) -> None:
-    assert baseline(with_audit(first), with_audit(second)).counted_topics == counted
+    assert list(baseline(with_audit(first), with_audit(second)).counted_topics) == counted
 
 
 def test_topic_without_ids_must_have_as_many_results_as_there_are_processed_records() -> None:
@@ -69,9 +69,18 @@ def test_topic_without_ids_must_have_as_many_results_as_there_are_processed_reco
     (remark,) = found.remarks
     assert remark.observation == "the results in audit have no ids and are only counted"
     assert (remark.rule, remark.level) == ("no-id", "scope")
-    assert found.shortfalls(complete.results[:-2]) == {"audit": 2}
-    assert found.shortfalls(complete.results[2:-2]) == {}
-    assert found.shortfalls(complete.results[1:]) == {"audit": -1}
+    assert found.shortfalls(complete.results[:-2], INPUTS) == {"audit": 2}
+    assert found.shortfalls(complete.results[2:-2], INPUTS) == {}
+    assert found.shortfalls(complete.results[1:], INPUTS) == {"audit": -1}
+
+
+@pytest.mark.parametrize("audited", [40, 50], ids=["records that pass", "all records"])
+def test_topic_without_ids_is_counted_beside_a_filtered_output(audited) -> None:
+    invoices = run(name for number, name in enumerate(INPUTS) if number % 5)
+    complete = replace(invoices, results=[*invoices.results, *run(["sent"] * audited, "audit").results])
+    found = baseline(complete, complete)
+    assert found.shortfalls(complete.results, INPUTS) == {}
+    assert found.shortfalls(complete.results[:-1], INPUTS) == {"audit": 1}
 
 
 def test_fault_free_run_reports_how_many_records_have_a_result() -> None:
