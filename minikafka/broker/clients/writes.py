@@ -5,8 +5,9 @@ A write is the range of offsets of one batch. Nothing is decoded here; `refused_
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections import Counter, deque
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from operator import attrgetter
 from typing import Literal, NamedTuple
 
 from minikafka.broker.clients.guard import Guard, guarded
@@ -61,6 +62,7 @@ class WriteLedger:
         self._refusals: Refusals | None = None
         self._paused_ms: dict[int, int] = {}
         self._resumed_ms: dict[int, int] = {}
+        self._ranks: dict[str, dict[Write, int]] | None = None
 
     def trouble_of(self, write: Write) -> Trouble | None:
         """Return None if a write was acknowledged in time, or its client has asked for no response."""
@@ -83,6 +85,18 @@ class WriteLedger:
                 return write.sent_ms <= at_ms and offset < write.end
         return len(self.latest) < WRITES_MAX or self.latest[0].sent_ms <= at_ms
 
+    def ranks_in(self, topic: str) -> Mapping[Write, int]:
+        """Return the kept writes of a topic with their places in its order; negative for those that are kept only as suspects."""
+        if self._ranks is None:  # queries often ask for each topic, so they share one pass until the next write
+            latest = set(self.latest)
+            older = sorted({each: None for each in self.suspects() if each not in latest}, key=attrgetter("sent_ms"))
+            first_ranks = Counter(write.partition.topic for write in older)
+            self._ranks = {}
+            for write in (*older, *self.latest):
+                ranks = self._ranks.setdefault(write.partition.topic, {})
+                ranks[write] = len(ranks) - first_ranks[write.partition.topic]
+        return self._ranks.get(topic, {})
+
     def suspects(self) -> list[Write]:
         """Return the writes that may have a trouble."""
         return [*self.troubled, *self._waiting]
@@ -93,6 +107,7 @@ class WriteLedger:
     def on_appended(self, write: Write, batch: Batch, log: PartitionLog, *, is_retry: bool) -> Sequence[BatchOvertaken]:
         """Note a batch that a leader has accepted, and return the events of the refused ones that it overtakes."""
         self.latest.append(write)
+        self._ranks = None
         if write.answered_ms is None:
             self._waiting[write] = batch
         if is_retry:
@@ -194,7 +209,7 @@ class WriteLedger:
         self.overtakings = deque(saved.overtakings, OVERTAKINGS_MAX)
         self._waiting.clear()
         self._resumed_ms.clear()
-        self._refusals = None
+        self._refusals = self._ranks = None
 
     def merge(self, base: SavedWrites, before: SavedWrites, after: SavedWrites, topics: Collection[str]) -> SavedWrites:
         """Return `base` with the writes that `after` has for some topics."""

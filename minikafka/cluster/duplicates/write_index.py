@@ -46,12 +46,8 @@ class WriteIndex:
         self._logs = logs
 
     @cached_property
-    def _ranks(self) -> dict[Write, int]:
-        ledger = self._ledger
-        latest = {each: None for each in ledger.latest if each.partition.topic == self._topic}
-        older = {each: None for each in ledger.suspects() if each.partition.topic == self._topic and each not in latest}
-        writes = [*sorted(older, key=attrgetter("sent_ms")), *latest]
-        return {write: rank for rank, write in enumerate(writes, -len(older))}
+    def _ranks(self) -> Mapping[Write, int]:
+        return self._ledger.ranks_in(self._topic)
 
     @cached_property
     def in_order(self) -> list[StoredWrite]:

@@ -131,7 +131,7 @@ async def test_first_is_the_record_that_was_written_first_whatever_its_timestamp
         for partition, timestamp_ms in ((1, 2_000), (0, 1_000)):
             await shop.send_and_wait("orders", b"tea", partition=partition, timestamp_ms=timestamp_ms)
     assert [each.first.partition for each in s.duplicate_records("orders")] == [1]
-    brokers_of(s.cluster).clients.writes.latest.clear()
+    brokers_of(s.cluster).clients.writes.close()
     assert [each.first.partition for each in s.duplicate_records("orders")] == [0]
 
 
