@@ -16,6 +16,7 @@ from minikafka.harness.record_reader import (
     InputRecord,
     describe_second_topic,
     has_csv_header,
+    looks_like_unknown_dump,
     parse_records_and_values,
     partition_in_topic,
 )
@@ -114,6 +115,12 @@ def read_input_option(
     values = [line for _, line in lines[:2] if isinstance(line, str)]
     if values and (path.suffix.lower() in (".csv", ".tsv") or has_csv_header(values)):
         logger.warning("--input: %s %s", path, CSV_NOTE)
+    elif values and not has_schema and looks_like_unknown_dump(values[0].encode()):
+        logger.warning(
+            "--input: %s looks like a dump of records in an unknown format, so each whole object becomes the value of a "
+            'record without a key; to load the records, write each as {"key": ..., "value": ...}',
+            path,
+        )
     return [
         InputSource(name, lines=[line for _, line in own], line_numbers=[number for number, _ in own], file=str(path))
         for name, own in _group_by_topic(topic, lines[:records_max], topics, path)

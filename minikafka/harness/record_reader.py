@@ -147,6 +147,11 @@ def looks_like_record(entry: bytes) -> bool:
     return b'"key"' in entry and {"key", "value"} <= _read_field_names(entry) <= _OF_CONSUME
 
 
+def looks_like_unknown_dump(entry: bytes) -> bool:
+    """Return True if a plain value has the position and the content of a record, as a download of Redpanda Console does."""
+    return b'"offset"' in entry and {"offset", "key", "value"} <= _read_field_names(entry)
+
+
 def _read_field_names(entry: bytes) -> Set[str]:
     with suppress(msgspec.DecodeError, ValueError, RecursionError):
         return _decode_names(entry).keys()

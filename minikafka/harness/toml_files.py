@@ -26,6 +26,8 @@ def parse_toml(text: str, parse_float: Callable[[str], Any] = float) -> dict[str
     too_deep = ValueError(f"it is nested more than {_DEPTH_MAX} levels deep")
     try:
         tables = tomllib.loads(text, parse_float=parse_float)
+    except tomllib.TOMLDecodeError as error:
+        raise ValueError(f"{error}{_suggest_syntax_fix(error.msg, text)}") from None
     except RecursionError:
         raise too_deep from None
     except ArithmeticError:
@@ -37,3 +39,13 @@ def parse_toml(text: str, parse_float: Callable[[str], Any] = float) -> dict[str
     if level:
         raise too_deep
     return tables
+
+
+def _suggest_syntax_fix(problem: str, text: str) -> str:
+    if "\N{NO-BREAK SPACE}" in text:
+        return "; replace the file's non-breaking spaces with ordinary ones"
+    if "overwrite" in problem:
+        return "; set each key once, and put a config's name in quotes if it begins with the name of another"
+    if re.search("Unescaped|hex value", problem):
+        return "; put a path with backslashes in single quotes"
+    return "; put a text in straight quotes" if "Invalid value" in problem else ""

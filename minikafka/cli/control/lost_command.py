@@ -13,7 +13,13 @@ from minikafka.cli.control.replay_advice import ReplayAddress, describe_left_out
 from minikafka.cli.data.missed_notes import mention_missed_records
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
-from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed, translate_errors
+from minikafka.cli.terminal.failures import (
+    ClusterUnreachable,
+    CommandFailed,
+    ProjectStopped,
+    UsageFailed,
+    translate_errors,
+)
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,
     print_to_stderr,
@@ -56,6 +62,8 @@ def print_losses(
             code = _show_losses(api, query, address)
             mention_missed_records(api, ["--http", api.url] if url or servers else [], topic=topic)
             return code
+    except ProjectStopped:
+        raise
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"cannot know what was lost. {_ONLY_UP_KNOWS} Here, {error}") from error
 

@@ -3,7 +3,7 @@
 from contextlib import closing
 
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
-from minikafka.cli.terminal.failures import ClusterUnreachable
+from minikafka.cli.terminal.failures import ClusterUnreachable, ProjectStopped
 from minikafka.cli.terminal.output import show_text
 from minikafka.cli.terminal.text import harm_if
 from minikafka.core.base.words import label_causes
@@ -24,6 +24,8 @@ def print_summary(url: str | None, servers: str | None, timeout_s: float) -> int
         with closing(find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)) as api:
             api.describe_cluster()  # fails if another program has the address
             summary = api.get("/v1/summary")
+    except ProjectStopped:
+        raise
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"cannot know the likely causes. {_ONLY_UP_KNOWS} Here, {error}") from error
     count = len(summary["causes"])

@@ -8,7 +8,7 @@ from urllib.parse import urlencode
 
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
-from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed
+from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, ProjectStopped, UsageFailed
 from minikafka.cli.terminal.output import progress_bar, show_verdict
 
 COMMAND = "minikafka trace"
@@ -29,6 +29,8 @@ def print_trace(text: str, topic: str | None, url: str | None, servers: str | No
     )
     try:
         api = find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)
+    except ProjectStopped:
+        raise
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"{_ONLY_UP_KNOWS} Here, {error}") from error
     with closing(api):

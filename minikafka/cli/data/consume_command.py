@@ -15,12 +15,14 @@ from minikafka.cli.data.positions import (
 from minikafka.cli.data.record_lines import FORMATS, Format, print_lines
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
-from minikafka.cli.terminal.output import print_to_stderr
+from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr
 from minikafka.cluster.admin.offset_reset import ResetTarget, find_log_positions
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
 lazy from minikafka.cli.data.record_codecs import RemoteDecoder
+lazy from minikafka.core.records.record_parser import DecodedRecord
+lazy from minikafka.schema_registry.record_decoding import split_schema_id
 
 COMMAND = "minikafka consume"
 
@@ -116,15 +118,27 @@ async def _print_fetched_records(
     exit_at_end: bool,
 ) -> None:
     left = max_messages
+    may_suggest_decoding = decoder is None and is_stdout_terminal()
     try:
         async with aclosing(consumer.fetch(stop_at_end=exit_at_end)) as fetches:
             async for partition, records in fetches:
                 shown = records if left is None else records[:left]
                 decoded = None if decoder is None else await decoder.decode(partition.partition, shown)
                 print_lines(format_lines(partition, shown, decoded))
+                if may_suggest_decoding and any(map(_has_schema, shown)):
+                    print_to_stderr(
+                        f"{COMMAND}: some values begin with a schema id; to print them as JSON, add --decode"
+                    )
+                    may_suggest_decoding = False
                 if left is not None:
                     left -= len(shown)
                 if left == 0:
                     return
     except IncompleteRead as error:
         raise CommandFailed(COMMAND, str(error)) from error
+
+
+def _has_schema(record: DecodedRecord) -> bool:
+    _, _, _, value, headers = record
+    marked = split_schema_id("value", value, headers)
+    return marked is not None and marked.schema != 0  # binary numbers begin with zeros

@@ -121,6 +121,7 @@ async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) 
     except ConnectionLost as error:
         if addresses.declared is None:
             raise
+        addresses.declared.require_listener(command, "--bootstrap-server")
         raise ClusterUnreachable(command, f"{error}; {advise_start('--bootstrap-server')}") from error
 
 

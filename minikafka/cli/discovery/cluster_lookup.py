@@ -286,6 +286,7 @@ def _find_declared_http_api(
     url = declared.http_url or DEFAULT_HTTP
     described = _describe_cluster_if_same(command, url, ClusterAddresses(declared.broker, security), timeout_s)
     if described is None:
+        declared.require_listener(command, "--http")
         problem = f"{url} is not the HTTP API of brokers at {declared.broker}"
         raise ClusterUnreachable(command, f"{problem}; {advise_start('--http')}")
     if effect != "reads":

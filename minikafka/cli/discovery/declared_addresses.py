@@ -1,17 +1,21 @@
 """The addresses that a project file declares, for commands that find no running cluster of the project."""
 
 import os
+import socket
 from contextlib import chdir
 from pathlib import Path
 
 from msgspec import Struct
 
-from minikafka.broker.net.listening import is_port_in_use, is_this_machine
+from minikafka.broker.net.listening import is_this_machine
 from minikafka.cli.arguments.parsing import is_whole_number, parse_key_value_pairs
 from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
+from minikafka.cli.discovery.known_clusters import advise_start
+from minikafka.cli.discovery.project_state import AddressOption
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
 from minikafka.cli.settings.project_file import read_declared_options
 from minikafka.cli.settings.up_options import UpOptions
+from minikafka.cli.terminal.failures import ProjectStopped
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import EVERY_INTERFACE, format_host_port
@@ -20,6 +24,7 @@ from minikafka.core.config.values import ConfigError
 from minikafka.harness.image_variables import parse_container_environment
 
 _LOOPBACK = "127.0.0.1"
+_PROBE_S = 1.0
 
 
 class DeclaredAddresses(Struct, frozen=True):
@@ -36,7 +41,19 @@ class DeclaredAddresses(Struct, frozen=True):
 
     def has_listener(self) -> bool:
         """Return True if a program listens at the address of the broker."""
-        return self.broker is not None and is_port_in_use(*parse_bootstrap_servers(self.broker)[0])
+        if self.broker is None:
+            return False
+        try:
+            socket.create_connection(parse_bootstrap_servers(self.broker)[0], _PROBE_S).close()
+        except OSError:
+            return False
+        return True
+
+    def require_listener(self, command: str, option: AddressOption) -> None:
+        """Raise `ProjectStopped` if nothing listens at the address of the broker."""
+        if self.broker is not None and not self.has_listener():
+            problem = f"the cluster of this project is stopped: nothing listens at {self.broker}"
+            raise ProjectStopped(command, f"{problem}; {advise_start(option)}")
 
 
 def read_declared_addresses(file: Path) -> DeclaredAddresses:

@@ -93,17 +93,7 @@ def _read_tables(path: Path) -> dict[str, Any]:
     try:
         return parse_toml(text, parse_float=Decimal)  # as a float, 3.10 would be 3.1
     except ValueError as error:
-        raise ValueError(f"{path} is not valid TOML: {error}{_suggest_syntax_fix(str(error), text)}") from None
-
-
-def _suggest_syntax_fix(problem: str, text: str) -> str:
-    if "\N{NO-BREAK SPACE}" in text:
-        return "; replace the file's non-breaking spaces with ordinary ones"
-    if "overwrite" in problem:
-        return "; set each key once, and put a config's name in quotes if it begins with the name of another"
-    if re.search("Unescaped|hex value", problem):
-        return "; put a path with backslashes in single quotes"
-    return "; put a text in straight quotes" if "Invalid value" in problem else ""
+        raise ValueError(f"{path} is not valid TOML: {error}") from None
 
 
 def _describe_key_outside_of_up(key: str) -> str:

@@ -41,6 +41,10 @@ class ClusterUnreachable(CommandFailed):
     """The cluster does not answer. It may still be starting."""
 
 
+class ProjectStopped(ClusterUnreachable):
+    """Nothing listens at the address that the project file declares."""
+
+
 @contextmanager
 def translate_errors(command: str) -> Iterator[None]:
     """Turn Kafka and socket errors into `CommandFailed`, `ValueError` and its notes into `UsageFailed`."""

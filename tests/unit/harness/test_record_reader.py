@@ -143,3 +143,19 @@ def test_csv_input_is_read_as_plain_lines_with_a_warning(
     (source,) = read_input_option(f"@{name}", {}, tmp_path)
     assert source.lines == text.splitlines()
     assert ("looks like CSV" in caplog.text) == is_csv
+
+
+@pytest.mark.parametrize(
+    ("text", "is_dump"),
+    [
+        ('[{"partitionID": 0, "offset": 4, "key": {"payload": "a"}, "value": {"payload": 1}}]', True),
+        ('{"sensor": "a", "offset": 4, "value": 21.5}', False),
+    ],
+)
+def test_dump_of_an_unknown_tool_is_read_as_plain_values_with_a_warning(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, text: str, is_dump: bool
+) -> None:
+    (tmp_path / "messages.json").write_text(text)
+    (source,) = read_input_option("@messages.json", {}, tmp_path)
+    assert source.lines == [text.strip("[]")]
+    assert ("looks like a dump" in caplog.text) == is_dump

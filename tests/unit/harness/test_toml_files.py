@@ -30,3 +30,8 @@ def test_text_beyond_a_limit_is_refused(text: str, message: str) -> None:
 def test_dots_in_texts_and_comments_do_not_count(quote: str) -> None:
     text = f"# {DOTTED}\na.b = {quote}{DOTTED}{quote}"
     assert parse_toml(text) == tomllib.loads(text)
+
+
+def test_syntax_error_names_a_space_that_looks_ordinary() -> None:
+    with pytest.raises(ValueError, match=r"line 1, column 10.*non-breaking spaces"):
+        parse_toml("seconds =\N{NO-BREAK SPACE}1")

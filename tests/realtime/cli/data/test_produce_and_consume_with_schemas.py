@@ -196,3 +196,15 @@ def test_indented_array_is_one_record_if_the_schema_describes_an_array(
     assert cli("produce", name, "--schema", name) == (0, "", "")
     stored = [json.loads(line) for line in cli("consume", name, *ALL)[1].splitlines()]
     assert sorted(stored, key=str) == ([notes] if is_one_record else notes)
+
+
+@pytest.mark.parametrize("is_terminal", [False, True])
+def test_consume_names_the_option_that_decodes_only_on_a_terminal(is_terminal, cluster, client, cli, monkeypatch):
+    monkeypatch.setattr("minikafka.cli.data.consume_command.is_stdout_terminal", lambda: is_terminal)
+    topic = f"undecoded-{is_terminal}"
+    cluster.create_topic(topic)
+    cluster.produce(topic, [b"plain", (7).to_bytes(8)])
+    assert cli("consume", topic, "--exit-at-end")[2] == ""
+    cluster.produce(topic, [avro.AvroSerializer(client, AVRO)({"name": "tea"}, context(topic))] * 2)
+    assert cli("consume", topic, "--exit-at-end")[2].count("add --decode") == is_terminal
+    assert cli("consume", topic, *ALL)[2] == ""

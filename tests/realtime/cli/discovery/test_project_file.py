@@ -216,3 +216,14 @@ def test_declared_address_is_a_fixed_port_of_this_machine(
     (tmp_path / "server.properties").write_text("listeners=PLAINTEXT://localhost:9292")
     (tmp_path / "minikafka.toml").write_text(f"[up]\n{text}")
     assert read_declared_addresses(tmp_path / "minikafka.toml").broker == broker
+
+
+@pytest.mark.parametrize("line", ["status", "topics list", "summary", "lost", "trace tea"])
+def test_command_in_a_stopped_project_says_that_it_is_stopped(tmp_path: Path, line: str) -> None:
+    with project_in(tmp_path / "shop") as project, socket.socket() as broker, socket.socket() as http:
+        broker.bind(("127.0.0.1", 0))
+        http.bind(("127.0.0.1", 0))
+        ports = f"port = {broker.getsockname()[1]}\nhttp-port = {http.getsockname()[1]}"
+        (project.folder / "minikafka.toml").write_text(f"[up]\nbrokers = 1\n{ports}")
+        _, error = project.start(line).communicate()
+    assert re.fullmatch(r"minikafka [a-z ]+: the cluster of this project is stopped: .* run: minikafka up -d\n", error)
