@@ -1,10 +1,16 @@
 """The argument `topics` of a cluster and of the pytest marker: the topics that exist from the start."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeAlias
 
+from minikafka.core.base.logs import BrokerLogger
+from minikafka.core.config.values import format_config_value
 lazy from minikafka.cluster.overview import Overview
+lazy from minikafka.cluster.stored.start_settings import StartSettings
 lazy from minikafka.cluster.stored.stored_notes import describe_stored_topic_mismatch
+lazy from minikafka.cluster.views.observe import ClusterView
+
+logger = BrokerLogger(__name__)
 
 type TopicsInput = Sequence[str] | Mapping[str, int | Mapping[str, Any]]
 """Names, or for each name the number of partitions or the options of the topic."""
@@ -46,13 +52,30 @@ def _parse_topic(error_location: str, topic_options: object) -> dict[str, Any]:
     return {**keys, "config": config}
 
 
-def topics_missing_from_folder(stored: Overview, topics: Topics) -> Topics:
-    """Return the topics that a stored cluster lacks.
+async def apply_to_stored_topic(
+    settings: StartSettings, view: ClusterView, overview: Callable[[], Overview], name: str, arguments: dict[str, Any]
+) -> None:
+    """Give a stored topic the configs that protect its records better, and warn of an admin client's changes.
 
     Raises:
-        ValueError: it has one of them with other settings.
+        ValueError: the topic differs from the arguments of `create_topic` in another way.
     """
-    for name, arguments in topics.items():
-        if name in stored.topics and (differs := describe_stored_topic_mismatch(stored, name, **arguments)):
-            raise ValueError(f"the stored topic {name!r} has {differs}: use another folder for data")
-    return {name: arguments for name, arguments in topics.items() if name not in stored.topics}
+    config = {key: format_config_value(value) for key, value in arguments.get("config", {}).items()}
+    # -1 stands for the broker's default.
+    shape = {key: count for key, count in arguments.items() if key != "config" and count != -1}
+    if refusal := await settings.apply_to_topic(view, name, shape.get("replication_factor"), config):
+        raise ValueError(refusal.describe())
+    stored = overview()
+
+    def describe_mismatch(without: Sequence[str]) -> str:
+        counts = {key: count for key, count in shape.items() if key not in without}
+        configs = {key: text for key, text in config.items() if key not in without}
+        return describe_stored_topic_mismatch(stored, name, config=configs, **counts)
+
+    if differs := describe_mismatch(without=settings.altered_by_admin(view, name)):
+        raise ValueError(
+            f"the stored topic {name!r} has {differs}: start the cluster without declaring this topic, and change it "
+            "with an admin client or `minikafka topics alter`, or use another folder for data"
+        )
+    if differs := describe_mismatch(without=()):
+        logger.warning("the stored topic %r has %s, because an admin client has changed it", name, differs)

@@ -21,6 +21,7 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.security.protection_note import ProtectionNote
+from minikafka.cluster.stored.start_settings import StartSettings
 from minikafka.cluster.stored.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, format_host_port
@@ -249,6 +250,7 @@ class StandaloneBroker:
             self._protection = ProtectionNote(options.data, config.explicit, security, is_new=is_new)
             self._retention = RetentionNote(options.data, config.explicit, is_new=is_new)
             config = config.with_overrides(self._retention.inherited)
+        self._settings = StartSettings(options.data, is_new=is_new)
         new_node: Callable[..., Node] = Node
         if security is not None:
             new_node = partial(SecuredNode, security)
@@ -350,7 +352,8 @@ class StandaloneBroker:
         Raises:
             TimeoutError: not within `initial.broker.registration.timeout.ms`; the message has
                 the reason.
-            DataDirectoryRefused: the data directory has failed meanwhile.
+            DataDirectoryRefused: the data directory has failed meanwhile, or a config that protects records
+                cannot be applied.
             KafkaError: the controller did not store the users.
             OSError: a port for clients was taken meanwhile.
         """
@@ -376,6 +379,7 @@ class StandaloneBroker:
         except TimeoutError as error:
             raise TimeoutError(f"not registered within {timeout_s:g} s{self.registration_problem}") from error
         self._save_settings()
+        await self._settings.apply_to_brokers(ClusterView({self.options.node_id: self._node}), self._node.config)
         if self._has_sasl:
             await self._store_users()
         if self._admits_clients_late:

@@ -15,7 +15,7 @@ from minikafka.pytest_plugin.bootstrap_option import (
 from minikafka.pytest_plugin.cluster_lifetime import run_async_cluster, run_cluster
 from minikafka.pytest_plugin.cluster_setup import (
     create_topics,
-    missing_topics,
+    leave_stored_topics_to_start,
     report_topic_errors,
 )
 from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
@@ -32,7 +32,7 @@ lazy from minikafka.cluster.sync import Cluster
 @contextmanager
 def cluster_for_test(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """Provide the cluster of the fixture `kafka`, with the topics of the test's marker."""
-    options, topics = read_marker_options_and_topics(request.node)
+    options, topics = leave_stored_topics_to_start(*read_marker_options_and_topics(request.node))
     if has_kafka_env_setting(request.config) and not options:
         yield get_or_start_cluster_for_kafka_env(request.config)  # `_kafka_session_state` restores it
         return
@@ -45,7 +45,7 @@ def cluster_for_test(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         cleanup_context_for_existing_cluster(cluster),
         close_services_of_cluster(cluster),
     ):
-        create_topics(request.config, cluster, missing_topics(cluster, topics, options))
+        create_topics(request.config, cluster, topics)
         yield cluster
 
 
@@ -56,7 +56,7 @@ async def async_cluster_for_test(request: pytest.FixtureRequest) -> AsyncIterato
         asyncio.get_running_loop()
     except RuntimeError:
         pytest.skip("async_kafka needs asyncio, and this test runs on another event loop")
-    options, topics = read_marker_options_and_topics(request.node)
+    options, topics = leave_stored_topics_to_start(*read_marker_options_and_topics(request.node))
     existing = existing_cluster_from_bootstrap_option(request.config, options)
     if existing is not None:
         with (
@@ -71,7 +71,7 @@ async def async_cluster_for_test(request: pytest.FixtureRequest) -> AsyncIterato
     seeded = with_run_options(request.config, options, stable_test_id(request.node))
     async with run_async_cluster(seeded, request.node.nodeid) as cluster:
         with report_cluster_state_on_failure(request.node, cluster), close_services_of_cluster(cluster):
-            for name, arguments in missing_topics(cluster, topics, options).items():
+            for name, arguments in topics.items():
                 with report_topic_errors(name):
                     await cluster.create_topic(name, **arguments)
             yield cluster

@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 from minikafka.pytest_plugin.marker import invalid_marker_error
-lazy from minikafka.cluster.initial_topics import Topics, topics_missing_from_folder
+lazy from minikafka.cluster.initial_topics import Topics
 lazy from minikafka.cluster.sync import Cluster
 lazy from minikafka.core.base.errors import ErrorCode, KafkaError
 lazy from minikafka.pytest_plugin.closing_summary import closing_summary_of
@@ -34,14 +34,9 @@ def create_cluster[T](cluster_class: Callable[..., T], options: Mapping[str, Any
         raise invalid_marker_error(str(error)) from None
 
 
-def missing_topics(cluster: Any, topics: Topics, options: Mapping[str, Any]) -> Topics:
-    """Return the topics that the folder `data` lacks; fail if it has one with other settings."""
-    if options.get("data") is None:
-        return topics
-    try:
-        return topics_missing_from_folder(cluster.overview(), topics)
-    except ValueError as error:
-        raise invalid_marker_error(str(error)) from None
+def leave_stored_topics_to_start(options: Mapping[str, Any], topics: Topics) -> tuple[Mapping[str, Any], Topics]:
+    """Return the cluster's options and the topics to create. Only the start compares topics with a `data` folder."""
+    return (options, topics) if options.get("data") is None else ({**options, "topics": topics}, {})
 
 
 def create_topics(config: pytest.Config, cluster: Any, topics: Topics) -> None:

@@ -1,4 +1,4 @@
-"""Says why `--topic` or `--input` leaves an existing topic as it is, and how to apply it with the least loss."""
+"""Says why an existing topic differs from its `--topic` or `--input`, and how to apply that with the least loss."""
 
 from collections.abc import Collection, Mapping, Sequence
 

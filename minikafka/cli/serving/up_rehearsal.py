@@ -19,6 +19,7 @@ from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, schema_registry_of, security_of
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster, require_broker_folders_and_logs
+from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.security.protection_note import ProtectionNote
 from minikafka.system import expand_home
 
@@ -38,6 +39,7 @@ def rehearse_restart(options: UpOptions, own_ports: Collection[int]) -> None:
         cluster, _, _, config = up.check_options(options)
         explicit = brokers_of(cluster).configs[cluster.brokers[0]].explicit
         ProtectionNote(folder, explicit, security_of(cluster).of_listeners, is_new=False)
+        RetentionNote(folder, brokers_of(cluster).given, is_new=False)
         if options.exit_with is not None:
             up.make_process_liveness_check(options.exit_with)
         _check_ports(options, list(_needed_ports(cluster, options, config, stored.racks)), own_ports)

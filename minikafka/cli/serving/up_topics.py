@@ -1,4 +1,4 @@
-"""Creates the topics of `--topic` and `--input`, unless the folder of `--data` has them."""
+"""Creates the topics of `--topic` and `--input`, or applies their settings if they exist."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -12,12 +12,13 @@ from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, metadata_image_of
+from minikafka.cluster.internals import brokers_of, metadata_image_of, start_settings_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.partition_log import PartitionLog
 lazy from minikafka.cli.serving.loaded_inputs import has_loaded_inputs, remember_inputs
 lazy from minikafka.cli.serving.up_input import StartInput, produce_initial_records, read_initial_records
 lazy from minikafka.cluster.nodes.file_hosting import FileHosting
+lazy from minikafka.cluster.stored.start_settings import StartSettings
 lazy from minikafka.harness.input_sources import InputSource
 
 
@@ -88,6 +89,8 @@ async def create_topics(
     command = notes.command
     files = None if is_running else brokers_of(cluster).files
     stored = set(metadata_image_of(cluster).topics) if files or is_running else set()
+    if existing := [spec for spec in specs if spec.name in stored]:
+        await _protect_stored_topics(cluster, existing, notes, is_running=is_running)
     for spec in specs if initial_input is None else initial_input.topics:
         name = spec.name
         sources = [source for source in initial_input.sources if source.topic == name] if initial_input else []
@@ -115,6 +118,23 @@ async def create_topics(
             _save_input_progress(files, name, is_unfinished=False)
 
 
+async def _protect_stored_topics(
+    cluster: AsyncCluster, specs: Sequence[TopicSpec], notes: StoredTopicNotes, *, is_running: bool
+) -> None:
+    """Apply the configs that protect records better; fail if a topic stays less safe than its declaration."""
+    brokers = brokers_of(cluster)
+    settings = start_settings_of(cluster) or StartSettings(None)
+    refusals = []
+    for spec in specs:
+        if notes.edited_topics is None or spec.name in notes.edited_topics:
+            with _translate_kafka_error(notes.command, f"change topic {spec.name!r}"):
+                refusal = await settings.apply_to_topic(brokers.view, spec.name, spec.replication_factor, spec.config)
+            if refusal is not None:
+                refusals.append(refusal.describe(is_running=is_running))
+    if refusals:
+        raise CommandFailed(notes.command, refusals[0])
+
+
 async def _create_topic(cluster: AsyncCluster, spec: TopicSpec, initial_input: StartInput | None) -> None:
     has_old_records = initial_input and initial_input.has_timestamps(spec.name)
     await cluster.create_topic(
@@ -123,6 +143,8 @@ async def _create_topic(cluster: AsyncCluster, spec: TopicSpec, initial_input: S
         replication_factor=spec.replication_factor,
         config=({"retention.ms": "-1"} if has_old_records else {}) | spec.config,
     )
+    if settings := start_settings_of(cluster):
+        settings.on_topic_created(brokers_of(cluster).view, spec.name, spec.config)
 
 
 @contextmanager

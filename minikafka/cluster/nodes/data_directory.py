@@ -24,6 +24,7 @@ from minikafka.unpatched.files import Path, os
 
 RETENTION_FILE = "retention.json"
 PROTECTION_FILE = "protection.json"
+SETTINGS_FILE = "settings.json"
 JSON_DAMAGE = (msgspec.DecodeError, UnicodeError, RecursionError)
 """What decoding one of these files raises if it is damaged."""
 _LOCK = ".lock"
@@ -31,7 +32,8 @@ _META = "meta.properties"
 _CHECK_INTERVAL_S = 0.5
 _VERSION = "1"
 _KEYS = ("cluster.id", "node.id", "directory.id")
-_NOT_LOGS = (_LOCK, _META, f"{_META}.tmp", RETENTION_FILE, f".{RETENTION_FILE}", PROTECTION_FILE, f".{PROTECTION_FILE}")
+_NOTES = (RETENTION_FILE, PROTECTION_FILE, SETTINGS_FILE)
+_NOT_LOGS = (_LOCK, _META, f"{_META}.tmp", *_NOTES, *(f".{name}" for name in _NOTES))
 
 
 @contextmanager

@@ -3,7 +3,8 @@
 Kafka reads them from the same server.properties at every start. Here they are options, and one
 start that leaves out `log.retention.ms=-1` would delete the old records for good. A value that
 deletes sooner than the default applies only to the start that gives it, because it would go on
-deleting after its option is gone.
+deleting after its option is gone. A start must repeat a cleanup policy other than the default: new topics
+would silently keep it, and refuse records without a key, but without it, compacted records would expire.
 """
 
 from collections.abc import Mapping
@@ -41,7 +42,8 @@ _REMEMBERED = (
     "offsets.retention.minutes",
     "offsets.retention.check.interval.ms",
 )
-_NO_NUMBERS = ("log.cleanup.policy", "log.cleaner.enable")
+_POLICY = "log.cleanup.policy"
+_NO_NUMBERS = (_POLICY, "log.cleaner.enable")
 """For all other remembered configs, a higher number keeps records longer, and a negative one has no limit."""
 _UNIT_MS = dict(zip(_RETENTION_TIME, (1, 60_000, 3_600_000), strict=True))
 _NO_EXPIRY = {"log.retention.ms": "-1", "offsets.retention.minutes": str(2**31 - 1)}
@@ -87,6 +89,16 @@ def _deletes_sooner(name: str, configs: Mapping[str, str]) -> bool:
     return limit(name, configs[name]) < limit(with_default, BROKER_KEYS[with_default].default)
 
 
+def _refuse_omitted_policy(folder: Path, remembered: str) -> None:
+    key = BROKER_KEYS[_POLICY]
+    if key.parse(remembered) != key.default_value():
+        raise DataDirectoryRefused(
+            f"an earlier start of {folder} had {_POLICY}={remembered}, and this one has no value. Give that config "
+            f"again, or give {_POLICY}={key.default}, with which old records expire in each topic that has no "
+            "cleanup.policy of its own"
+        )
+
+
 class RetentionNote:
     """The retention of one start. Create it while the folder is locked, and before a broker runs.
 
@@ -98,7 +110,7 @@ class RetentionNote:
         inherited: the configs that the brokers need in addition to `config`.
 
     Raises:
-        DataDirectoryRefused: the file cannot be read or written.
+        DataDirectoryRefused: the file cannot be read or written, or `config` omits a remembered cleanup policy.
     """
 
     def __init__(self, folder: Path, config: Mapping[str, ConfigInput], *, is_new: bool) -> None:
@@ -108,6 +120,8 @@ class RetentionNote:
         self._is_unknown = self._stored is None and not is_new
         # Release 0.12.0 has stored every value.
         earlier = _NO_EXPIRY if self._is_unknown else lasting_retention(self._stored or {})
+        if _POLICY in earlier and _POLICY not in given:
+            _refuse_omitted_policy(folder, earlier[_POLICY])
         in_force = merge_retention(earlier, given)
         self._lasting = merge_retention(earlier, lasting_retention(given))
         self.inherited = {name: text for name, text in in_force.items() if name not in given}

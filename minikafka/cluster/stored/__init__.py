@@ -1,1 +1,1 @@
-"""A cluster with a `data` folder: opens the folder, starts from its files, and explains what they override."""
+"""A cluster with a `data` folder: opens the folder, starts from its files, and applies its settings or explains why not."""

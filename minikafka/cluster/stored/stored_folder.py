@@ -5,14 +5,15 @@ from minikafka.cluster.losses.loss_file import LossFile
 from minikafka.cluster.nodes.file_hosting import StoredCluster
 from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.security.protection_note import ProtectionNote
+from minikafka.cluster.stored.start_settings import StartSettings
 from minikafka.core.config.authorizer import STANDARD_AUTHORIZER, authorizer_config
 from minikafka.core.config.values import LogConfig
 from minikafka.unpatched.files import Path
 lazy from minikafka.cluster.security.cluster_security import ClusterSecurity
 
 
-def open_folder(brokers: Brokers, voter_count: int | None, security: ClusterSecurity | None) -> None:
-    """Lock the folder. A stored cluster keeps its own id, brokers, protection and retention."""
+def open_folder(brokers: Brokers, voter_count: int | None, security: ClusterSecurity | None) -> StartSettings:
+    """Lock the folder, and return its settings. A stored cluster keeps its own id, brokers, protection and retention."""
     files = brokers.files
     assert files is not None
     new = StoredCluster(brokers.cluster_id, brokers.ids, racks=brokers.racks(), controllers=brokers.controller_ids)
@@ -22,6 +23,7 @@ def open_folder(brokers: Brokers, voter_count: int | None, security: ClusterSecu
     _inherit_nodes(brokers, stored)
     log_config = LogConfig.resolve(brokers.configs[brokers.ids[0]])
     brokers.loss_file = LossFile(files, brokers.losses, log_config)
+    return StartSettings(files.path, is_new=not stored.runs)
 
 
 def _inherit_configs(brokers: Brokers, folder: Path, security: ClusterSecurity | None, *, is_new: bool) -> None:

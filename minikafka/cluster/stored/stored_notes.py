@@ -8,7 +8,7 @@ from minikafka.core.config.values import BROKER_KEYS, format_config_value
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE
 lazy from minikafka.cluster.overview import Overview
 
-_INTERNAL_TOPICS = {
+INTERNAL_TOPICS = {
     "offsets.topic": "__consumer_offsets",
     "transaction.state.log": "__transaction_state",
     "share.coordinator.state.topic": "__share_group_state",
@@ -31,13 +31,20 @@ def describe_overridden_configs(broker: Broker, config_names: Collection[str]) -
                     "value. To change that, run kafka-configs.sh with --alter --entity-type "
                     f"brokers {option} --add-config {name}=VALUE"
                 )
-    for prefix, topic in _INTERNAL_TOPICS.items():
+    for prefix, topic in INTERNAL_TOPICS.items():
         if topic in image.topics:
             partitions = image.topics[topic].partitions
             shape = {
                 f"{prefix}.num.partitions": len(partitions),
                 f"{prefix}.replication.factor": len(partitions[0].replicas),
             }
+            min_isr = image.topic_config(topic).min_insync_replicas
+            name = f"{prefix}.min.isr"
+            if name in config_names and name in BROKER_KEYS and config.get_int(name) != min_isr:
+                yield (
+                    f"the config {name} has no effect, because {topic} has min.insync.replicas={min_isr}. To change "
+                    f"that, run: minikafka topics alter {topic} --config min.insync.replicas={config.get_int(name)}"
+                )
             for name, count in shape.items():
                 if name in config_names and config.get_int(name) != count:
                     yield (

@@ -18,6 +18,7 @@ from tests.support.patience import PATIENCE_S
 from tests.support.processes import free_ports
 
 KEEP = {"log.retention.ms": "-1", "offsets.retention.minutes": "2147483647"}
+COMPACT = {"log.cleanup.policy": "compact"}
 OFTEN = {
     "offsets.retention.check.interval.ms": 20,
     "log.retention.check.interval.ms": 20,
@@ -87,7 +88,7 @@ def test_failed_start_leaves_the_retention_as_it_was(tmp_path):
     ("starts", "inherited"),
     [
         ([{}, {}], {}),
-        ([{"log.cleanup.policy": "compact", "num.partitions": 3}, {}, {}], {"log.cleanup.policy": "compact"}),
+        ([COMPACT, {"log.cleanup.policy": "delete", "num.partitions": 3}, {}], {"log.cleanup.policy": "delete"}),
         ([{"replica.comparison.enable": False}, {}], {}),
         ([{"log.retention.ms": -1}, {"log.retention.hours": 200}, {}], {"log.retention.hours": "200"}),
         ([{"log.retention.ms": -1}, {"log.retention.minutes": 5}], {}),
@@ -106,6 +107,13 @@ def test_start_inherits_the_retention_configs_for_which_it_has_no_other_value(tm
     assert note.inherited == inherited
 
 
+@pytest.mark.parametrize("policy", ["compact", "compact,delete", ""])
+def test_start_that_omits_a_remembered_cleanup_policy_is_refused(tmp_path, policy):
+    RetentionNote(tmp_path, {"log.cleanup.policy": policy}, is_new=True)
+    with pytest.raises(DataDirectoryRefused, match=f"had log.cleanup.policy={policy}, and this one has no value"):
+        RetentionNote(tmp_path, {}, is_new=False)
+
+
 def test_limits_that_release_0_12_has_stored_delete_nothing_from_a_compacted_folder(tmp_path, monkeypatch):
     with Cluster(1, {"log.cleanup.policy": "compact"}, data=tmp_path, topics=["stock"]) as cluster:
         cluster.create_topic("brief", config={"cleanup.policy": "delete"})
@@ -114,10 +122,10 @@ def test_limits_that_release_0_12_has_stored_delete_nothing_from_a_compacted_fol
     (tmp_path / "retention.json").write_text(json.dumps(SOONER | {"log.cleanup.policy": "compact"}))
     today_ms = brokers.wall_ms
     monkeypatch.setattr(brokers, "wall_ms", lambda: today_ms() + 10 * 86_400_000)
-    with Cluster(1, data=tmp_path) as cluster:
+    with Cluster(1, COMPACT, data=tmp_path) as cluster:
         assert json.loads((tmp_path / "retention.json").read_bytes()) == {"log.cleanup.policy": "compact"}
         assert len(cluster.records("stock")) == 2
-    with Cluster(1, OFTEN, data=tmp_path) as cluster:
+    with Cluster(1, OFTEN | COMPACT, data=tmp_path) as cluster:
         cluster.wait_until(lambda: not cluster.records("brief"), timeout=PATIENCE_S)  # retention has run
         assert len(cluster.records("stock")) == 2
 

@@ -84,7 +84,7 @@ def test_user_of_the_admin_api_keeps_the_login_in_force(tmp_path):
         pass
 
 
-@pytest.mark.parametrize("name", ["protection.json", "retention.json", "losses.json", "cluster.json"])
+@pytest.mark.parametrize("name", ["protection.json", "retention.json", "settings.json", "losses.json", "cluster.json"])
 def test_deeply_nested_file_is_refused_as_damaged(tmp_path, name):
     with Cluster(1, data=tmp_path):
         pass

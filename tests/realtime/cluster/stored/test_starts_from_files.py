@@ -184,7 +184,8 @@ def test_unusable_symlink_prevents_startup_until_it_is_removed(tmp_path, target)
 @pytest.mark.long
 def test_restart_warns_about_options_that_stored_data_overrides(tmp_path, caplog):
     """The note about a config ends when the stored value is changed as it says."""
-    filled(tmp_path)
+    with Cluster(data=tmp_path) as cluster:
+        cluster.set_config({"min.insync.replicas": 3})
     config = {"min.insync.replicas": 2}
     with Cluster(data=tmp_path, config=config, import_from=tmp_path / "gone") as cluster:
         request = {
