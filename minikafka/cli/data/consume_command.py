@@ -14,10 +14,12 @@ from minikafka.cli.data.positions import (
 )
 from minikafka.cli.data.record_lines import FORMATS, Format, print_lines
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
+from minikafka.cli.data.unconfirmed_leaders import are_leaders_confirmed, find_doubtful_partitions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr
 from minikafka.cluster.admin.offset_reset import ResetTarget, find_log_positions
 from minikafka.cluster.client.admin_client import AdminClient
+from minikafka.cluster.client.cluster_connections import RemotePartition
 from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
 lazy from minikafka.cli.data.record_codecs import RemoteDecoder
@@ -70,10 +72,14 @@ def consume(
         )
         ends = None if stop is None else await _find_ends(clients.admin, topic, partitions, stop)
         await clients.admin.call_with_retries(partial(consumer.start, tail=tail, until=ends))
+        find_doubts = partial(find_doubtful_partitions, clients.cluster, topic, consumer.positions)
+        doubtful = await clients.admin.call_with_retries(find_doubts) if exit_at_end else []
         if start is not None:
             await _seek(consumer, clients.admin, topic, start)
         if max_messages != 0 and not (exit_at_end and tail == 0):
-            await _print_fetched_records(consumer, decoder, format_lines, max_messages, exit_at_end=exit_at_end)
+            left = await _print_fetched_records(consumer, decoder, format_lines, max_messages, exit_at_end=exit_at_end)
+            if doubtful and left != 0:
+                await _require_confirmed_leaders(clients, topic, doubtful)
 
     follows_topic = not exit_at_end and max_messages is None
     return target.run_with_clients(
@@ -87,6 +93,16 @@ def consume(
 
 def _warn(message: str) -> None:
     print_to_stderr(f"{COMMAND}: warning: {message}")
+
+
+async def _require_confirmed_leaders(clients: ClusterClients, topic: str, doubtful: Sequence[RemotePartition]) -> None:
+    if not await are_leaders_confirmed(clients.cluster, topic, doubtful, clients.options.timeout_s / 3):
+        raise CommandFailed(
+            COMMAND,
+            "the output may be incomplete, because most brokers have not responded, and no quorum confirms that "
+            f"broker {doubtful[0].leader} still leads {topic}-{doubtful[0].number}; start or reconnect the other "
+            "brokers, and try again",
+        )
 
 
 async def _find_ends(
@@ -116,7 +132,8 @@ async def _print_fetched_records(
     max_messages: int | None,
     *,
     exit_at_end: bool,
-) -> None:
+) -> int | None:
+    """Return how many of `max_messages` are left."""
     left = max_messages
     may_suggest_decoding = decoder is None and is_stdout_terminal()
     try:
@@ -133,9 +150,10 @@ async def _print_fetched_records(
                 if left is not None:
                     left -= len(shown)
                 if left == 0:
-                    return
+                    break
     except IncompleteRead as error:
         raise CommandFailed(COMMAND, str(error)) from error
+    return left
 
 
 def _has_schema(record: DecodedRecord) -> bool:

@@ -66,6 +66,12 @@ class SurveyedCluster(RemoteCluster):
         """How long we have waited for each address since its last response."""
         self._round_trip_s = 0.0
         self._probe_ended = asyncio.Event()
+        self._responders: frozenset[int] = frozenset()
+
+    @property
+    def silent_brokers(self) -> set[int]:
+        """The brokers in the metadata that have not responded to the last lookup."""
+        return self.brokers.keys() - self._responders
 
     @override
     async def close(self) -> None:
@@ -154,6 +160,7 @@ class SurveyedCluster(RemoteCluster):
             self._named = named | self._named
             wanted = sorted(named)
             if not (waiting or new):
+                self._responders = frozenset(responses)
                 return dict(sorted(responses.items()))
 
     async def _wait_one_tick(self, brokers: Sequence[int], witness: int | None) -> None:

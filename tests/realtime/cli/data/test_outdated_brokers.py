@@ -49,6 +49,39 @@ def test_backup_and_changes_go_past_an_isolated_leader(cluster: Cluster, cli: Cl
     assert cli("topics list") == "invoices orders"
 
 
+def test_backup_from_the_last_isolated_broker_prints_its_records_and_fails(
+    cluster: Cluster, cli: Cli, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.move_leader("orders", 0, 1)
+    cluster.produce("orders", "tea")
+    cluster.wait_in_sync(timeout=PATIENCE_S)
+    cluster.isolate(1)
+    cluster.wait_for_leader("orders", timeout=PATIENCE_S)
+    cluster.produce("orders", "cake")
+    cluster.crash(2)
+    cluster.crash(3)
+    assert main(["consume", "orders", "-e", "--timeout", "6", "-b", cluster.bootstrap_servers]) == 1
+    out, err = capsys.readouterr()
+    assert out == "tea\n"
+    assert "may be incomplete, because most brokers have not responded, and no quorum confirms that broker 1" in err
+    assert cli("consume orders -e --max-messages 1") == "tea"
+
+
+@pytest.mark.parametrize(
+    ("silent", "is_quorum_refused", "code"), [((2, 3), False, 0), ((3,), True, 0), ((), True, 0), ((2, 3), True, 1)]
+)
+def test_backup_needs_the_quorum_only_if_most_brokers_are_silent(
+    cluster: Cluster, cli: Cli, silent: tuple[int, ...], is_quorum_refused: bool, code: int
+) -> None:
+    cluster.move_leader("orders", 0, 1)
+    cluster.produce("orders", "tea")
+    for broker in silent:
+        cluster.faults.add(FaultRule("Metadata", delay=600, broker=broker, client_id=CLIENT_ID))
+    if is_quorum_refused:
+        cluster.faults.add(FaultRule("DescribeQuorum", error="CLUSTER_AUTHORIZATION_FAILED"))
+    assert ("may be incomplete" if code else "tea") in cli("consume orders -e", code)
+
+
 def test_lasting_disagreement_fails_unless_a_leader_epoch_settles_it(cluster: Cluster, cli: Cli) -> None:
     cluster.freeze_metadata(1)
     cluster.create_topic("invoices")
