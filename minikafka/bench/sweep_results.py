@@ -12,7 +12,7 @@ from minikafka.bench.experiment import Experiment
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title, metric_value, unmet_expectations
 from minikafka.bench.file.sweep import SweepRow
 from minikafka.bench.results import ExperimentResults, ExperimentRow
-from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
+from minikafka.core.base.passwords import make_password_masker, mask_passwords_in_json
 from minikafka.version import __version__
 
 _SEEDS_REPEAT_ONE_TIMING = (

@@ -233,6 +233,7 @@ class Cluster(Blocking):
         cwd: str | os.PathLike[str] | None = None,
     ) -> Service:
         """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
+        __tracebackhide__ = True  # the arguments can contain passwords
         return Service(self._thread.call(self._cluster._service_host), self._thread, command, env, cwd)
 
     def trace(self, text: str | bytes, topic: str | None = None) -> str:

@@ -15,7 +15,7 @@ from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
 from minikafka.cli.settings.up_options import UpOptions, flags_for_field
 from minikafka.harness.user_files import FILE_BYTES_MAX
 from minikafka.system import join_shell_command, shell_command_in_directory
-lazy from minikafka.harness.passwords import MASK, make_password_masker
+lazy from minikafka.core.base.passwords import MASK, make_password_masker
 
 _INPUT_FILE = re.compile(r"((?:[\w.-]+=)?@)\s*(.+?)\s*")
 

@@ -65,6 +65,7 @@ class AsyncExistingCluster:
         cwd: str | os.PathLike[str] | None = None,
     ) -> AsyncService:
         """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
+        __tracebackhide__ = True  # the arguments can contain passwords
         return AsyncService(self._cluster.service_host(), command, env, cwd)
 
     async def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:

@@ -204,6 +204,7 @@ class ExistingCluster:
         cwd: str | os.PathLike[str] | None = None,
     ) -> Service:
         """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
+        __tracebackhide__ = True  # the arguments can contain passwords
         return Service(self.service_host(), self._thread, command, env, cwd)
 
     def service_host(self) -> ServiceHost:

@@ -1,5 +1,7 @@
 """The end of what a service has printed."""
 
+from collections.abc import Callable
+
 from minikafka.cluster.runtime.system_threads import new_lock
 from minikafka.core.base.words import escape_control_characters, without_colours
 
@@ -35,11 +37,12 @@ class OutputTail:
             data = self._data[max(0, since - self._size + len(self._data)) :]
         return data.decode(errors="replace").replace("\r\n", "\n")
 
-    def last_lines(self, since: int = 0) -> list[str]:
-        """Return the lines for a report, which cannot change the terminal."""
+    def last_lines(self, mask: Callable[[str], str], since: int = 0) -> list[str]:
+        """Return the lines for a report, which cannot change the terminal. `mask` hides their secrets."""
         text = self.text(since).rstrip()
         lines = text.rsplit("\n", SHOWN_LINES_MAX)[-SHOWN_LINES_MAX:] if text else []
-        return [_shorten(escape_control_characters(without_colours(line))) for line in lines]
+        masked = mask(without_colours("\n".join(lines))).split("\n") if lines else []
+        return [_shorten(escape_control_characters(line)) for line in masked]
 
 
 def _shorten(line: str) -> str:

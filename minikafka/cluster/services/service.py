@@ -36,6 +36,7 @@ class AsyncService:
 
     def __init__(self, host: ServiceHost, command: object, env: object, cwd: object) -> None:
         self._host = host
+        __tracebackhide__ = True  # the arguments can contain passwords
         self._supervisor = Supervisor(host, command, env, cwd)
         if self._supervisor.template.uses("http"):
             raise ValueError("{http} needs the HTTP API, which this cluster lacks: call the cluster's methods instead")
@@ -273,6 +274,7 @@ class Service:
     """
 
     def __init__(self, host: ServiceHost, thread: LoopThread, command: object, env: object, cwd: object) -> None:
+        __tracebackhide__ = True  # the arguments can contain passwords
         self._service = AsyncService(_blocking_host(host, thread), command, env, cwd)
 
     @override

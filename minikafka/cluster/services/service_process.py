@@ -9,8 +9,11 @@ from minikafka.cluster.runtime.seed_and_clock import monotonic_s
 from minikafka.cluster.runtime.system_threads import SystemThread
 from minikafka.cluster.services.output_tail import OutputTail
 from minikafka.cluster.services.watchdog import WATCHDOG
+from minikafka.core.base.passwords import make_password_masker
 from minikafka.system import ProcessFamily
 from minikafka.unpatched.files import os
+
+__tracebackhide__ = True  # pytest would print the arguments, which can contain passwords
 
 _DRAIN_S = 1.0
 """Seconds to wait for the last output. The pipe stays open if a child outlives the first process."""
@@ -48,7 +51,7 @@ class ServiceProcess:
             self._reader = SystemThread(lambda: self._read(readable), "minikafka-service", is_hidden=True)
             self._first = self.family.start_detached(words, environment, cwd=folder, stdout=writable, stderr=writable)
         except OSError as error:
-            raise type(error)(_describe_start_error(words[0], error)) from None
+            raise type(error)(_describe_start_error(make_password_masker(words)(words[0]), error)) from None
         finally:
             os.close(writable)
         WATCHDOG.watch(self.family, self._first.pid)

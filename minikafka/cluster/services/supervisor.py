@@ -1,6 +1,6 @@
 """What lasts for the whole block of a service: its command, its folder and its output."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 
 from minikafka.cluster.open_services import add_service, is_open, remove_service
@@ -9,9 +9,12 @@ from minikafka.cluster.services.command_template import ClusterAccess, CommandTe
 from minikafka.cluster.services.output_tail import OutputTail
 from minikafka.cluster.services.service_host import ServiceHost
 from minikafka.cluster.services.service_process import ServiceProcess
+from minikafka.core.base.passwords import make_password_masker
 from minikafka.core.base.words import escape_control_characters
 from minikafka.system import describe_exit_code
 from minikafka.unpatched.files import Path, make_private_directory, os, remove_tree
+
+__tracebackhide__ = True  # pytest would print the arguments, which can contain passwords
 
 _NAME_CHARACTERS_MAX = 60
 
@@ -31,9 +34,13 @@ class Supervisor:
         # Otherwise, Python keeps what it prints to a pipe in a buffer, which a kill discards.
         variables = {"PYTHONUNBUFFERED": "1", **_parse_variables(env)}
         self.owner = host.owner
-        self.name = _describe_command(words)
-        self._program = _describe_command(words[:1])
-        self.template = CommandTemplate(words, variables, "env")
+        self._mask = make_password_masker([*(f"{name}={text}" for name, text in variables.items()), *words])
+        self.name = _describe_command(words, self._mask)
+        self._program = _describe_command(words[:1], self._mask)
+        try:
+            self.template = CommandTemplate(words, variables, "env")
+        except ValueError as error:
+            raise ValueError(self._mask(str(error))) from None
         self.output = OutputTail()
         self.causes: list[str] = []
         self._only_address: str | None = None
@@ -125,12 +132,12 @@ class Supervisor:
 
     def describe_output(self, process: ServiceProcess) -> str:
         """Return the end of a message, with the last lines of one start."""
-        lines = self.output.last_lines(process.output_start)
+        lines = self.output.last_lines(self._mask, process.output_start)
         return "\n  ".join(["; its last output:", *lines]) if lines else "; it has printed nothing"
 
     def last_lines(self) -> list[str]:
         """Return the last lines of all starts."""
-        return self.output.last_lines()
+        return self.output.last_lines(self._mask)
 
     def close(self) -> None:
         """Kill all processes, and delete the folder. If this is interrupted, the service stays open."""
@@ -147,7 +154,7 @@ class Supervisor:
 def _parse_command(command: object) -> list[str]:
     if isinstance(command, str | bytes) or not isinstance(command, Sequence):
         raise TypeError(
-            f"command must be a list such as ['python', 'billing.py'], not {command!r}; "
+            f"command must be a list such as ['python', 'billing.py'], not {_describe_value(command)}; "
             "for a line of the shell, write ['sh', '-c', line]"
         )
     if not command:
@@ -159,20 +166,24 @@ def _parse_variables(env: object) -> dict[str, str]:
     if env is None:
         return {}
     if not isinstance(env, Mapping) or not all(isinstance(name, str) for name in env):
-        raise TypeError(f"env must be a dict such as {{'BROKERS': '{{addresses}}'}}, not {env!r}")
+        raise TypeError(f"env must be a dict such as {{'BROKERS': '{{addresses}}'}}, not {_describe_value(env)}")
     return {name: _parse_text(f"env[{name!r}]", value) for name, value in env.items()}
 
 
 def _parse_text(name: str, value: object) -> str:
     if not isinstance(value, str | os.PathLike):
-        raise TypeError(f"{name} must be a string or a path, not {value!r}")
+        raise TypeError(f"{name} must be a string or a path, not {_describe_value(value)}")
     return os.fsdecode(value)
 
 
-def _describe_command(words: Sequence[str]) -> str:
-    """Return a short name for messages, without the folders of absolute paths."""
-    shown = (os.path.basename(word) if os.path.isabs(word) else word for word in words)
-    line = " ".join(" ".join(shown).split())
+def _describe_value(value: object) -> str:
+    return make_password_masker([])(repr(value))
+
+
+def _describe_command(words: Sequence[str], mask: Callable[[str], str]) -> str:
+    """Return a short name for messages, without passwords and the folders of absolute paths."""
+    shown = (os.path.basename(mask(word)) if os.path.isabs(word) else word for word in words)
+    line = " ".join(mask(" ".join(shown)).split())
     if len(line) > _NAME_CHARACTERS_MAX:
         line = f"{line[:_NAME_CHARACTERS_MAX]}..."
     return f"`{escape_control_characters(line)}`"

@@ -13,5 +13,5 @@ Start with `ids.py` and `errors.py`, which nearly every module imports.
     users' input           arguments.py, plain_values.py, placeholders.py, properties.py,
                            cluster_variables.py, text_files.py, regex/
     sets of offsets        number_ranges.py, lag.py
-    text for users         words.py, story.py, extras.py
+    text for users         words.py, story.py, extras.py, passwords.py
 """

@@ -57,6 +57,6 @@ def test_up_is_ready_before_it_loads_the_code_for_groups(tmp_path: Path) -> None
         "core.groups.group_coordinator",
         "broker.clients.group_ledger",
         "cluster.reports.summary",
-        "harness.passwords",
+        "core.base.passwords",
     )
     assert not {f"minikafka.{name}" for name in later} & set(done.stderr.split())

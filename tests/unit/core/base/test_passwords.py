@@ -9,7 +9,7 @@ from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.judging.verdict import JudgedRun, build_verdict
 from minikafka.check.judging.verdict_files import write_junit_and_html_reports
-from minikafka.harness.passwords import make_password_masker
+from minikafka.core.base.passwords import make_password_masker
 from tests.support.check_findings import make_finding
 
 

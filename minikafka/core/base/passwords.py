@@ -1,4 +1,4 @@
-"""Keeps the passwords of a check or an experiment out of its verdict, reports and errors."""
+"""Keeps the passwords of a check, an experiment or a service out of verdicts, reports and errors."""
 
 import re
 from collections.abc import Callable, Collection, Iterable
