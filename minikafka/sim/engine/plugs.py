@@ -14,7 +14,7 @@ import sys
 from _thread import RLock, get_ident
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import takewhile
-from types import FrameType
+from types import FrameType, LazyImportType
 from typing import Any
 
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM, Leak
@@ -56,6 +56,7 @@ class Patches:
         self._modules = LoadedModules()
         self.was_collecting = gc.isenabled()
         self.over = False
+        self._sites: list[_Site] = []
 
     def patch_attribute(self, owner: Any, name: str, value: Any) -> None:
         """Replace an attribute if it exists."""
@@ -74,13 +75,10 @@ class Patches:
             self.patch_attribute(owner, name, self.choose_by_thread(replacement, getattr(owner, name)))
 
     def choose_by_thread(self, in_run: Callable[..., Any], elsewhere: Callable[..., Any]) -> Callable[..., Any]:
-        """Return a function that calls `in_run` in the run's thread, and `elsewhere` in all others.
-
-        It calls `elsewhere` after the run, too, because a lazy import keeps the function that it has found first.
-        """
+        """Return a function that calls `in_run` in the run's thread, and `elsewhere` in all others."""
 
         def call(*args: Any, **kwargs: Any) -> Any:
-            return (in_run if get_ident() == self.thread and not self.over else elsewhere)(*args, **kwargs)
+            return (in_run if get_ident() == self.thread else elsewhere)(*args, **kwargs)
 
         return call
 
@@ -106,7 +104,8 @@ class Patches:
     def apply_queued_replacements(self) -> None:
         """Make the queued replacements in one pass over all modules."""
         asked = self._everywhere
-        for module, name, key in _find_references_cached(asked):
+        self._sites = _find_sites_cached(asked)
+        for module, name, key in _references_at(self._sites, asked):
             _, new, but = asked[key]
             if getattr(module, "__name__", "") not in but:
                 self.patch_attribute(module, name, new)
@@ -136,10 +135,11 @@ class Patches:
         raise leak
 
     def undo(self) -> None:
-        """Restore everything in reverse order, also in modules that the run has imported."""
+        """Restore everything in reverse order, also in the modules and the lazy names that the run has imported."""
         while self._undo:
             self._undo.pop()()
-        for module, name, key in _find_references(self._replaced, self._modules.imported_since_snapshot()):
+        sites = [*self._sites, *_find_sites(self._replaced, self._modules.imported_since_snapshot())]
+        for module, name, key in _references_at(sites, self._replaced):
             setattr(module, name, self._replaced[key][1])
         self.over = True  # only now, because a replacement then looks its original up by name
 
@@ -166,33 +166,44 @@ class LoadedModules:
         return list(sys.modules.values())
 
 
-_ModuleAttribute = tuple[Any, str, int]
-_found: dict[tuple[int, ...], tuple[LoadedModules, list[_ModuleAttribute]]] = {}
+type _Site = tuple[Any, str]
+_found: dict[tuple[int, ...], tuple[LoadedModules, list[_Site]]] = {}
 
 
-def _find_references_cached(object_ids: Collection[int]) -> list[_ModuleAttribute]:
-    """Return the module attributes that refer to objects with these ids: (module, name, id).
-
-    Searches only the modules that were imported since the last call.
-    """
+def _find_sites_cached(object_ids: Collection[int]) -> list[_Site]:
+    """Call `_find_sites` for all modules, but search only those that were imported since the last call."""
     key = tuple(object_ids)
     modules, sites = _found.get(key, (None, []))
     newer = list(sys.modules.values()) if modules is None else modules.imported_since_snapshot()
     if newer:
         known = [] if len(newer) == len(sys.modules) else sites
-        sites = [*known, *_find_references(object_ids, newer)]
+        sites = [*known, *_find_sites(object_ids, newer)]
         _found.clear()
         _found[key] = LoadedModules(), sites
     return sites
 
 
-def _find_references(object_ids: Collection[int], modules: list[Any]) -> list[_ModuleAttribute]:
+def _find_sites(object_ids: Collection[int], modules: list[Any]) -> list[_Site]:
+    """Return the module attributes that refer to objects with these ids, or may do so after a lazy import.
+
+    Our own thousands of lazy names are left out, because none of them is a member of another package.
+    """
     return [
-        (module, name, id(value))
+        (module, name)
         for module in modules
         for name, value in list(getattr(module, "__dict__", {}).items())
-        if id(value) in object_ids
+        if id(value) in object_ids or (type(value) is LazyImportType and not _is_ours(module))
     ]
+
+
+def _is_ours(module: Any) -> bool:
+    return str(vars(module).get("__name__")).startswith("minikafka.")
+
+
+def _references_at(sites: list[_Site], object_ids: Collection[int]) -> list[tuple[Any, str, int]]:
+    """Return the sites that now refer to objects with these ids, each with that id."""
+    found = ((module, name, id(vars(module).get(name))) for module, name in sites)
+    return [each for each in found if each[2] in object_ids]
 
 
 def _first_user_frame(frame: FrameType) -> FrameType:

@@ -110,6 +110,7 @@ def test_unclosed_clients_do_not_warn_after_the_run(fails: bool) -> None:
 
 SCRIPT = """
 {lazy}from socket import gethostname
+{lazy}from time import time
 {lazy}from aiokafka import AIOKafkaProducer
 from minikafka import sim
 
@@ -121,10 +122,14 @@ async def scenario(s):
     await s.cluster.create_topic("orders")
     await s.host("shop").spawn(sell(s.bootstrap_servers))
     assert [record.value for record in s.cluster.records("orders")] == [b"shop"]
+    return time() if results else None  # the first use of this name is between two runs
 
-results = [sim.run(scenario, seed=1) for _ in range(2)]
+results = []
+for _ in range(3):
+    results.append(sim.run(scenario, seed=1))
+    time()
 assert not any(result.error for result in results), results[0].error
-print(*(result.hash for result in results), gethostname())
+print([(result.hash, result.value) for result in results], gethostname())
 """
 
 
