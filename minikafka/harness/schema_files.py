@@ -9,8 +9,9 @@ from minikafka.harness.neighbour_schemas import NeighbourSchemas, parse_schema_f
 from minikafka.harness.registry_client import InputSchema, RegistryClient
 from minikafka.harness.user_files import InvalidInput, read_text
 from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.protobuf.built_in_files import BUILT_IN_FILES
 from minikafka.schema_registry.record_encoding import Encoder, build_payload_encoder
-from minikafka.schema_registry.whole_schema import WELL_KNOWN, SchemaWithReferences
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 lazy from minikafka.schema_registry.protobuf.protobuf_parser import parse_proto
 
 _COMMON_PROTOS = ("google/api/", "google/rpc/")
@@ -65,7 +66,7 @@ class SchemaFiles:
     async def _register_protobuf(self, subject: str, path: Path, root: Path) -> int:
         """Register a file after the files that it imports, which are in its folder or above."""
         text = read_text(path, self._option)
-        names = [name for name in _imported_files(text) if not name.startswith(WELL_KNOWN)]
+        names = [name for name in _imported_files(text) if name not in BUILT_IN_FILES]
         for name in names:
             if name not in self._versions:
                 self._versions[name] = 1  # the registry refuses a cycle

@@ -10,21 +10,11 @@ from typing import Any, NamedTuple
 from minikafka.core.base.extras import install_instruction
 from minikafka.schema_registry.avro.avro_schema import parse_avro_schema
 from minikafka.schema_registry.avro.avro_types import AvroType
+from minikafka.schema_registry.protobuf.built_in_files import BUILT_IN_FILES, BUILT_IN_TEXTS, module_of
 lazy from minikafka.schema_registry.protobuf.protobuf_schema import parse_protobuf_schema
 
-WELL_KNOWN = ("google/protobuf/", "google/type/", "confluent/")
-"""A Protobuf schema imports these files without a reference."""
-
-_DECIMAL_FILE = "confluent/type/decimal.proto"
-_OWN_FILES = {
-    _DECIMAL_FILE: """syntax = "proto3"; package confluent.type;
-        message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }""",
-    # Confluent's client for Python also has the type under this path.
-    "confluent/types/decimal.proto": f'syntax = "proto3"; import public "{_DECIMAL_FILE}";',
-}
-"""The standard files that work without Confluent's client."""
 _PACKAGES = {"google/type/": "googleapis-common-protos", "confluent/type/": "confluent-kafka[protobuf]"}
-"""The packages with the types of the other standard files, by the start of their names."""
+"""The packages with the types of the built-in files that have no text here, by the start of their names."""
 
 
 class SchemaWithReferences(NamedTuple):
@@ -69,7 +59,7 @@ def _add_file_to_pool(
     pool: Any, added_files: dict[str, Any], name: str, text: str | None, references: dict[str, str]
 ) -> Any:
     """Add a file after its imports; one without a text is a file of Google or Confluent."""
-    text = text or _OWN_FILES.get(name)
+    text = text or BUILT_IN_TEXTS.get(name)
     if text is None:
         raw = _built_in_descriptor(name)
     else:
@@ -94,12 +84,10 @@ def _add_file_to_pool(
 
 def _built_in_descriptor(name: str) -> bytes:
     """Return the descriptor of an installed file, or an empty one, which suffices for options."""
-    if not name.startswith(WELL_KNOWN):
+    if name not in BUILT_IN_FILES:
         return b""
-    home = "confluent_kafka.schema_registry." if name.startswith("confluent/") else ""
-    module = name.removesuffix(".proto").replace("/", ".") + "_pb2"
     try:
-        descriptor: bytes = import_module(home + module).DESCRIPTOR.serialized_pb
+        descriptor: bytes = import_module(module_of(name)).DESCRIPTOR.serialized_pb
     except ImportError:
         return b""
     return descriptor

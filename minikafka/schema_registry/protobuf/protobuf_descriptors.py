@@ -14,10 +14,11 @@ from google.protobuf.message import DecodeError
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.protobuf.built_in_files import BUILT_IN_FILES
 from minikafka.schema_registry.protobuf.protobuf_normal import collapse_map_entries
 from minikafka.schema_registry.protobuf.protobuf_parser import build_message_literal, parse_proto, unescape
 from minikafka.schema_registry.protobuf.protobuf_text import option_value_text
-from minikafka.schema_registry.protobuf.protobuf_types import ProtobufTypes, is_built_in_file
+from minikafka.schema_registry.protobuf.protobuf_types import ProtobufTypes
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 _Field = pb.FieldDescriptorProto
@@ -264,7 +265,7 @@ class _DescriptorWriter:
 
     def _add_import(self, descriptor: Any, declaration: ast.Import) -> None:
         count_toward_work_limit(10)
-        if declaration.name in self._imported or is_built_in_file(declaration.name):
+        if declaration.name in self._imported or declaration.name in BUILT_IN_FILES:
             if declaration.public or declaration.weak:
                 numbers = descriptor.public_dependency if declaration.public else descriptor.weak_dependency
                 numbers.append(len(descriptor.dependency))

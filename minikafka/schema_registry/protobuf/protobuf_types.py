@@ -8,6 +8,7 @@ from typing import Any
 from msgspec import Struct
 from proto_schema_parser import ast
 
+from minikafka.schema_registry.protobuf.built_in_files import BUILT_IN_ENUMS, BUILT_IN_FILES, module_of
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 SCALARS: Mapping[str, int] = {
@@ -21,30 +22,6 @@ SCALARS: Mapping[str, int] = {
 }
 """The scalar types; those with the same number have the same encoding."""
 
-# The files that need no reference, with their messages and enums.
-_GOOGLE_PROTOBUF_FILES = "any api descriptor duration empty field_mask source_context struct timestamp type wrappers"
-_OTHER_BUILT_IN_FILES: Mapping[str, tuple[str, ...]] = {
-    "confluent/meta.proto": ("Meta", "Rule"),
-    "confluent/type/decimal.proto": ("Decimal",),
-    "confluent/type/variant.proto": ("Variant",),
-    "google/type/calendar_period.proto": ("CalendarPeriod",),
-    "google/type/color.proto": ("Color",),
-    "google/type/date.proto": ("Date",),
-    "google/type/datetime.proto": ("DateTime", "TimeZone"),
-    "google/type/dayofweek.proto": ("DayOfWeek",),
-    "google/type/decimal.proto": ("Decimal",),
-    "google/type/expr.proto": ("Expr",),
-    "google/type/fraction.proto": ("Fraction",),
-    "google/type/interval.proto": ("Interval",),
-    "google/type/latlng.proto": ("LatLng",),
-    "google/type/money.proto": ("Money",),
-    "google/type/month.proto": ("Month",),
-    "google/type/phone_number.proto": ("PhoneNumber", "PhoneNumber.ShortCode"),
-    "google/type/postal_address.proto": ("PostalAddress",),
-    "google/type/quaternion.proto": ("Quaternion",),
-    "google/type/timeofday.proto": ("TimeOfDay",),
-}
-_OTHER_BUILT_IN_ENUMS = ("CalendarPeriod", "DayOfWeek", "Month")
 _META_OPTIONS = ("file", "message", "field", "enum", "enum_value")
 
 
@@ -126,22 +103,15 @@ def _resolve_name(name: str, namespace: str, known_names: Mapping[str, object]) 
         namespace = namespace.rpartition(".")[0]
 
 
-def is_built_in_file(file_name: str) -> bool:
-    """Return True if every registry has the file, so that an import needs no reference."""
-    return any(named_type.file == file_name for named_type in _built_in_types().values())
-
-
 @cache
 def _built_in_types() -> Mapping[str, NamedType]:
     named_types = [
-        NamedType(
-            f"{file.rpartition('/')[0].replace('/', '.')}.{name}", name, file, is_enum=name in _OTHER_BUILT_IN_ENUMS
-        )
-        for file, names in _OTHER_BUILT_IN_FILES.items()
-        for name in names
+        NamedType(f"{file.rpartition('/')[0].replace('/', '.')}.{name}", name, file, is_enum=name in BUILT_IN_ENUMS)
+        for file, names in BUILT_IN_FILES.items()
+        for name in names or ()
     ]
-    for module in _GOOGLE_PROTOBUF_FILES.split():
-        file = import_module(f"google.protobuf.{module}_pb2").DESCRIPTOR
+    for module in (module_of(file) for file, names in BUILT_IN_FILES.items() if names is None):
+        file = import_module(module).DESCRIPTOR
         types = [*file.message_types_by_name.values(), *file.enum_types_by_name.values()]
         for descriptor in types:
             is_enum = not hasattr(descriptor, "nested_types")

@@ -188,13 +188,15 @@ def test_decimal_is_a_number_and_in_native_json_its_bytes(served):
         assert (error.code, "value" in error.read().decode()) == (400, True)
 
 
-def test_protobuf_decimal_is_a_number_too(served):
+@pytest.mark.parametrize("folder", ["type", "types"])
+def test_protobuf_decimal_is_a_number_too(served, folder):
     """Its fields are refused, because "1234" would be read as Base64."""
     kafka, client, url = served
-    text = 'syntax = "proto3"; import "confluent/type/decimal.proto"; message Fee { confluent.type.Decimal price = 1; }'
-    client.register_schema("fees", registry.Schema(text, "PROTOBUF"))
-    kafka.create_topic("fees")
-    path, schema = f"{url}/v1/topics/fees", {"value_schema": {"subject": "fees"}}
+    fee = "message Fee { confluent.type.Decimal price = 1; }"
+    text, name = f'syntax = "proto3"; import "confluent/{folder}/decimal.proto"; {fee}', f"fees-{folder}"
+    client.register_schema(name, registry.Schema(text, "PROTOBUF"))
+    kafka.create_topic(name)
+    path, schema = f"{url}/v1/topics/{name}", {"value_schema": {"subject": name}}
     with pytest.raises(HTTPError) as raised:
         ask(f"{path}/records", {"value": '{"price": {"value": "1234", "scale": 2}}', **schema})
     with raised.value as error:
