@@ -412,7 +412,9 @@ class NewRecordsBody(Fields):
     timeout_ms: WaitMs = 30_000
     producer_id: Annotated[Int64, openapi_description("From POST /v1/producers; -1: not idempotent.")] = -1
     producer_epoch: Int16 = -1
-    base_sequence: Annotated[Int32, openapi_description("Sequence number of the first record.")] = -1
+    base_sequence: Annotated[
+        Int32, openapi_description("Number of records that the producer has written to this partition before.")
+    ] = -1
 
     def __post_init__(self) -> None:
         # Kafka's clients have this setting as a text, in any letter case.

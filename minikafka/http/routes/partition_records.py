@@ -1,15 +1,17 @@
 """Handlers that produce and fetch records: each sends one request to the partition's leader."""
 
 import asyncio
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Iterator, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError, bad_request
 from minikafka.cluster.client.single_requests import ProduceResult
-from minikafka.cluster.internals import waits_of
+from minikafka.cluster.internals import brokers_of, waits_of
 from minikafka.cluster.local_requests import HTTP_CLIENT_ID
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.events import Event, WriteNotStored
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.route import ApiRequest
 from minikafka.http.routes.views import partition_indexes_of
@@ -38,7 +40,8 @@ async def append_records(call: ApiRequest) -> dict[str, Any]:
         timeout_ms=body.timeout_ms,
     )
     try:
-        result = await _await_produce_result(body.acks, body.timeout_ms, sending)
+        with _name_expected_sequence(call):
+            result = await _await_produce_result(body.acks, body.timeout_ms, sending)
     except ValueError as error:
         raise bad_request(str(error)) from error
     return {
@@ -46,6 +49,37 @@ async def append_records(call: ApiRequest) -> dict[str, Any]:
         "log_append_time_ms": result.log_append_time_ms,
         "log_start_offset": result.log_start_offset,
     }
+
+
+@contextmanager
+def _name_expected_sequence(call: ApiRequest) -> Iterator[None]:
+    """Add the leader's number to OUT_OF_ORDER_SEQUENCE_NUMBER. As in Kafka, its response has only the code."""
+    body, topic, partition = call.body, call.given["topic"], call.given["partition"]
+    batch = (topic, partition, body.producer_id, body.producer_epoch, body.base_sequence)
+    expected: int | None = None
+
+    def note_refusal(events: Sequence[Event]) -> None:
+        nonlocal expected
+        for each in events:
+            if isinstance(each, WriteNotStored) and (
+                (each.topic, each.partition, each.producer_id, each.producer_epoch, each.sequence) == batch
+            ):
+                expected = each.expected_sequence
+
+    listeners = brokers_of(call.cluster).events.listeners
+    listeners.append(note_refusal)
+    try:
+        yield
+    except KafkaError as error:
+        if error.code != ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER or expected is None:
+            raise
+        message = (
+            f"the leader of {topic}-{partition} expects base_sequence {expected}, not {body.base_sequence}; "
+            "a sequence number counts the records that the producer has written to this partition"
+        )
+        raise HttpError(CONFLICT, error.code, message) from error
+    finally:
+        listeners.remove(note_refusal)
 
 
 async def append_record(call: ApiRequest) -> dict[str, Any]:

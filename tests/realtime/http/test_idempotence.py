@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from minikafka import FaultRule
 from tests.support.http_api import serving
 
 RECORDS = "/v1/topics/orders/partitions/0/records"
@@ -32,3 +33,17 @@ async def test_retried_idempotent_produce_is_written_once(packed: bool) -> None:
         assert fenced.error == (409, "INVALID_PRODUCER_EPOCH")
         values = [record.value for record in api.cluster.records("orders")]
         assert values == [b"a", b"b", b"c", b"d"]
+
+
+async def test_wrong_sequence_gets_the_expected_number_unless_a_fault_gave_the_error() -> None:
+    async with serving() as api:
+        await api.cluster.create_topic("orders")
+        producer: dict[str, Any] = (await api.post("/v1/producers")).value
+        await api.post(RECORDS, {**producer, "base_sequence": 0, "records": [{"value": "tea"}] * 7})
+        second = {**producer, "base_sequence": 1, "records": [{"value": "cake"}]}
+        refused = await api.post(RECORDS, second)
+        assert refused.error == (409, "OUT_OF_ORDER_SEQUENCE_NUMBER")
+        assert "the leader of orders-0 expects base_sequence 7, not 1" in refused.value["error"]["message"]
+        api.cluster.faults.add(FaultRule("Produce", error="OUT_OF_ORDER_SEQUENCE_NUMBER", times=1))
+        injected = await api.post(RECORDS, second)
+        assert injected.value["error"]["message"] == "the broker returned OUT_OF_ORDER_SEQUENCE_NUMBER"
