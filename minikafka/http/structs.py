@@ -351,6 +351,7 @@ class RecordedRequestBody(Fields):
     topics: list[str]
     partitions: list[RecordedPartitionBody]
     answered: Annotated[bool, openapi_description("False if the client got no response.")]
+    unreceived: Annotated[bool, openapi_description("True if the broker responded after the connection had ended.")]
     acks: Annotated[int | None, openapi_description("Of a Produce request. With 0, the client expects no response.")]
     closed: Annotated[str | None, openapi_description("Why the broker closed the connection instead.")]
     errors: Annotated[list[str], openapi_description("Names of the errors in the response.")]

@@ -227,7 +227,7 @@ def test_request_without_a_response_is_shown_as_waiting_and_times_out(page: Any,
     press(page, "Create")
     sees(page, "Create a topic was not sent again")
     page.clock.fast_forward(36_000)
-    sees(page, "Create a topic failed: TIMED OUT")
+    sees(page, "Create a topic may have taken effect, so check before you repeat it. TIMED OUT")
     assert len(held) == 1
 
 

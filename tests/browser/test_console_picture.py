@@ -82,10 +82,12 @@ def test_history_shows_the_whole_run_or_its_last_minute(page: Any) -> None:
         up.ask("/v1/clock/advance", {"minutes": 2})
         up.ask("/v1/brokers/3/thaw-metadata", {})
         page.wait_for_selector("#history svg text:has-text('current metadata')")
-        assert "stale metadata" in printed_text(save(page, "SVG"))
+        note = re.compile(r" 1 [\d:.]+ · broker 3 (began to send stale|sent current) metadata")
+        assert note.findall(printed_text(save(page, "SVG"))) == ["began to send stale"]
         page.get_by_role("button", name="Last minute").click()
         text = printed_text(save(page, "SVG"))
-        assert ("stale metadata" in text, "current metadata" in text) == (False, True)
+        assert note.findall(text) == ["sent current"]
+        assert re.search(r"Active from [\d:.]+ to [\d:.]+ · broker 3 began to send stale metadata", text)
         leave(page)
 
 

@@ -51,7 +51,6 @@ def test_thousand_partitions_render_and_update_without_blocking(page: Any, shot:
             page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')
         with never_busy_for_long(page):
             page.reload()
-            expand(page, "many")
             page.wait_for_selector('[data-partition="many-5"] [data-role=leader]')
         assert page.locator("#rows > *").count() < 100
         with load(up, "many", PARTITIONS, per_second=2_000):

@@ -566,6 +566,12 @@ class Dispatcher:
         if slot.receipts:
             self._clients.writes.on_connection_ended(self._broker.node_id, slot.connection.record_id)
 
+    def _note_response_after_end(self, slot: ResponseSlot, buffers: Sequence[Buffer]) -> None:
+        if slot.connection.closed:
+            self._abandon_writes(slot)
+        if slot.connection.client_has_left and buffers:
+            slot.connection.note_response_to_closed_socket()
+
     def _write_response(
         self,
         header: RequestHeader,
@@ -592,10 +598,8 @@ class Dispatcher:
             if client_frame is not None and self._races is not None:
                 self._races.on_response(REGISTERED[key].key, request, response, self._broker.image)
         connection = slot.connection
-        if connection.closed:
-            self._abandon_writes(slot)
-        if connection.client_has_left and buffers:
-            connection.note_response_to_closed_socket()
+        if has_ended := connection.closed or connection.client_has_left:
+            self._note_response_after_end(slot, buffers)
         links = self._links
         if links is not None and links.has_client_links and connection.link is not None and not connection.closed:
             connection.link.send_to_client(partial(slot.set_response, buffers), sum(map(len, buffers)))
@@ -608,6 +612,8 @@ class Dispatcher:
             entry = self._traffic.journal.add_socket_request(
                 broker, header, client_frame, request, buffers, response, faults, record_id, slot.time_ms, slot.appends
             )
+            if has_ended and buffers and entry is not None:
+                self._traffic.journal.note_unreceived(entry)
             if record_id:
                 self._clients.on_exchange(record_id, request, entry, header)
 

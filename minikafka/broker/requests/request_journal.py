@@ -136,9 +136,10 @@ class RequestJournal:
         faulted: the requests that a fault rule has changed.
         idle: the requests that a client repeats while nothing happens; see `IdleRequests`.
         ordinary: all other requests.
+        unreceived: the numbers of the newest entries whose response was ready only after their connection had ended.
     """
 
-    __slots__ = ("_idle_requests", "_numbers", "faulted", "idle", "ordinary")
+    __slots__ = ("_idle_requests", "_numbers", "faulted", "idle", "ordinary", "unreceived")
 
     def __init__(self) -> None:
         self._numbers = count(1)
@@ -149,6 +150,14 @@ class RequestJournal:
         # New objects, because the brokers' thread may be adding a request to the old ones.
         self.faulted, self.idle, self.ordinary = JournalSection(), JournalSection(), JournalSection()
         self._idle_requests = IdleRequests()
+        self.unreceived: dict[int, None] = {}
+
+    def note_unreceived(self, entry: Entry) -> None:
+        """Note that no client has received the response of an entry."""
+        unreceived = self.unreceived
+        unreceived[entry[0]] = None
+        if len(unreceived) > ENTRIES_MAX * len(self.sections):
+            del unreceived[next(iter(unreceived))]
 
     @property
     def sections(self) -> tuple[JournalSection, ...]:

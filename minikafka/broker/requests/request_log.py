@@ -142,13 +142,17 @@ class RecordedRequest:
             tokens and keys are `[hidden]`, also in the response. None if the broker closed the
             connection without reading the request.
         response: the decoded response, without the records of a large Fetch response; None if the
-            client got no response.
+            broker gave no response.
         errors: the distinct error codes in the response, without NONE.
         faults: the fault rules that changed the request or its response.
         closed: why the broker closed the connection instead of responding; None if it did not.
+        unreceived: True if the connection had ended before `response` was ready, so that no client received it.
     """
 
-    def __init__(self, exchange: Exchange, topic_name: Callable[[UUID], str | None]) -> None:
+    def __init__(
+        self, exchange: Exchange, topic_name: Callable[[UUID], str | None], *, unreceived: bool = False
+    ) -> None:
+        self.unreceived = unreceived
         self.api = _api_name(exchange.header.api_key)
         self.closed = exchange.response if isinstance(exchange.response, str) else None
         self.time_ms = exchange.time_ms
@@ -312,7 +316,8 @@ class RequestLog(Sequence[RecordedRequest]):
         return map(self._to_recorded_request, reversed(entries_of(self._journal.sections)))
 
     def _to_recorded_request(self, entry: Entry) -> RecordedRequest:
-        return RecordedRequest(Exchange(*entry), self._topic_name)
+        exchange = Exchange(*entry)
+        return RecordedRequest(exchange, self._topic_name, unreceived=exchange.number in self._journal.unreceived)
 
     def filter(
         self,
@@ -341,7 +346,7 @@ class RequestLog(Sequence[RecordedRequest]):
             for exchange in map(Exchange._make, entries_of(sections))
             if wanted.matches(exchange.broker, exchange.header.api_key)
             and client_id in (None, exchange.header.client_id)
-            for request in (RecordedRequest(exchange, self._topic_name),)
+            for request in (self._to_recorded_request(exchange),)
             if topic is None or topic in request.topics
         ]
         if not found and (problem := next(filter(None, dropped), None)):

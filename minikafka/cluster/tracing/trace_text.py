@@ -1,7 +1,7 @@
 """Puts the histories of the matching records together, in steps between which the brokers can run."""
 
 from collections.abc import Sequence
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 from typing import NamedTuple
 
 from minikafka.cluster.brokers import Brokers
@@ -66,8 +66,11 @@ def trace_text(
     return Trace("\n".join(map(escape_control_characters, lines)), search.count)
 
 
-def trace_offset(brokers: Brokers, partition: TopicPartition, offset: Offset) -> Steps[str]:
+def trace_offset(brokers: Brokers, partition: TopicPartition, offset: Offset, zone: tzinfo | None) -> Steps[str]:
     """Return the history of the record at an offset, without a heading.
+
+    Args:
+        zone: the time zone of its times; None for that of this process.
 
     Raises:
         KafkaError: LEADER_NOT_AVAILABLE; OFFSET_OUT_OF_RANGE if the log has no such record.
@@ -89,7 +92,7 @@ def trace_offset(brokers: Brokers, partition: TopicPartition, offset: Offset) ->
     (steps,) = yield from _histories(search, [match])
     if match not in search.matches:
         steps.append(Step(t"one of {search.count:record} with this key and value"))
-    return "\n".join(map(escape_control_characters, _format(steps, indent=0)))
+    return "\n".join(map(escape_control_characters, _format(steps, indent=0, zone=zone)))
 
 
 def _read_schemas(search: Search) -> Steps[Schemas | None]:
@@ -117,13 +120,15 @@ def _histories(search: Search, shown: Sequence[Match]) -> Steps[list[list[Step]]
     return histories
 
 
-def _format(steps: Sequence[Step], indent: int = 2) -> list[str]:
+def _format(steps: Sequence[Step], indent: int = 2, zone: tzinfo | None = None) -> list[str]:
     story = [(step.at_s, write_template(step.evidence)) for step in steps]
-    return format_timestamped_lines(story, format_time=_format_time, width=indent + _TIME_WIDTH)
+    return format_timestamped_lines(
+        story, format_time=lambda at_s: _format_time(at_s, zone), width=indent + _TIME_WIDTH
+    )
 
 
-def _format_time(seconds: float) -> str:
-    return datetime.fromtimestamp(seconds, UTC).astimezone().time().isoformat("milliseconds")
+def _format_time(seconds: float, zone: tzinfo | None) -> str:
+    return datetime.fromtimestamp(seconds, UTC).astimezone(zone).time().isoformat("milliseconds")
 
 
 def _heading(match: Match) -> str:

@@ -84,7 +84,7 @@ class QuorumHealth:
         image = self._view.image_if_known()
         if image is None or image.brokers.keys().isdisjoint(self._ids):
             return fix
-        return f"{fix} (with controllers=1 or --controllers 1, no broker is a voter)"
+        return f"{fix} (next time, use controllers=1 or --controllers 1, so that the quorum needs no broker)"
 
 
 def describe_lost_majority(lost_votes: Sequence[int]) -> str:

@@ -28,7 +28,8 @@ export async function act(label, work, { done = "", line = null, most = 1 } = {}
     report(typeof done === "function" ? done(result) : done, false);
     return true;
   } catch (error) {
-    report(`${label} failed: ${errorText(error)}`, true);
+    const outcome = error.mayHaveActed ? "may have taken effect, so check before you repeat it." : "failed:";
+    report(`${label} ${outcome} ${errorText(error)}`, true);
     return false;
   } finally {
     waiting.set(label, waiting.get(label) - 1);

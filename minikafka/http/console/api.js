@@ -5,6 +5,8 @@ const TIMEOUT_MS = 35_000; // the server gives up on most requests after 30 s, a
 
 /** An error response: Kafka's name of the error, and a message. */
 export class Refused extends Error {
+  mayHaveActed = false; // the request can change the cluster, and its response is missing
+
   constructor(status, name, message) {
     super(message);
     this.status = status;
@@ -44,13 +46,7 @@ async function send(method, path, body, signal) {
     options.headers = headers({ "Content-Type": "application/json" });
     options.body = JSON.stringify(body);
   }
-  let response;
-  try {
-    response = await fetch(path, options);
-  } catch (error) {
-    if (signal.aborted) throw error;
-    throw new Refused(0, "NOT CONNECTED", "the server does not respond; is minikafka still running?");
-  }
+  const response = await fetch(path, options);
   if (!response.ok) throw await parseError(response);
   return response;
 }
@@ -61,9 +57,11 @@ async function request(method, path, body, signal) {
   try {
     return await (await send(method, path, body, signal ? AbortSignal.any([signal, timeout]) : timeout)).json();
   } catch (error) {
-    if (!timeout.aborted) throw error;
-    const doubt = method === "GET" ? "" : "; if it has received the request, it may still carry it out";
-    throw new Refused(0, "TIMED OUT", `the server did not respond within ${TIMEOUT_MS / 1_000} s${doubt}`);
+    if (error instanceof Refused || signal?.aborted) throw error;
+    const missing = timeout.aborted
+      ? new Refused(0, "TIMED OUT", `the server did not respond within ${TIMEOUT_MS / 1_000} s`)
+      : new Refused(0, "NOT CONNECTED", "no response has arrived from the server; is minikafka still running?");
+    throw Object.assign(missing, { mayHaveActed: method !== "GET" });
   }
 }
 

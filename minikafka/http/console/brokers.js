@@ -3,7 +3,7 @@
 import { act } from "./actions.js";
 import * as api from "./api.js";
 import { confirmAction, openDialog } from "./dialogs.js";
-import { byId, capitalize, formatCount, flash, h, syncChildren, pill, setAttribute, setText } from "./dom.js";
+import { byId, capitalize, formatCount, flash, h, syncChildren, pill, setAttribute, setText, showLine } from "./dom.js";
 import { makeMenu } from "./menu.js";
 import { brokerTarget } from "./targets.js";
 
@@ -156,7 +156,11 @@ function fillSides(model, signal) {
   }
   const check = () => {
     const [a, b] = SIDES.map(checkedBrokers);
-    dialog.querySelector("[type=submit]").disabled = a.length === 0 || b.length === 0 || a.some((id) => b.includes(id));
+    const both = a.find((id) => b.includes(id));
+    const problem = both !== undefined ? `${capitalize(model.nodeName(both))} is on both sides. Clear it on one of them.`
+      : a.length === 0 || b.length === 0 ? "Select at least one on each side." : "";
+    showLine("cut-problem", problem, both !== undefined);
+    dialog.querySelector("[type=submit]").disabled = problem !== "";
   };
   dialog.addEventListener("change", check, { signal });
   check();

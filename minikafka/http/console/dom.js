@@ -9,6 +9,7 @@ const CLOCK = new Intl.DateTimeFormat("en-GB", {
 });
 const DAY = new Intl.DateTimeFormat("sv-SE", { dateStyle: "short" }); // 2030-12-31
 const ZONE = new Intl.DateTimeFormat("en-US", { timeZoneName: "longOffset" }); // ends in GMT+01:00
+export const LATEST_MS = 8.64e15; // of a Date
 
 /** Return the element with this id. */
 export function byId(id) {
@@ -150,9 +151,13 @@ export function clock(timeMs) {
 /** Format date, time and zone, as the command line accepts them; a dash for null. */
 export function moment(timeMs) {
   if (timeMs === null || timeMs < 0) return "–";
-  if (timeMs > 8.64e15) return `${timeMs}ms`;
-  const zone = ZONE.format(timeMs).split("GMT")[1] || "+00:00";
-  return `${DAY.format(timeMs)} ${clock(timeMs)}${zone}`;
+  if (timeMs > LATEST_MS) return `${timeMs}ms`;
+  return `${DAY.format(timeMs)} ${clock(timeMs)}${zoneAt(timeMs)}`;
+}
+
+/** Format the browser's offset from UTC at a time, such as +01:00. */
+export function zoneAt(timeMs) {
+  return ZONE.format(timeMs).split("GMT")[1] || "+00:00";
 }
 
 /** Format a duration. */

@@ -10,12 +10,33 @@ const KIND_BY_STATE = { up: "restarted", paused: "paused", down: "killed" };
 const DOWN = ["killed", "paused"];
 const FAULTS = [...DOWN, "restarted", "ended", "fault"];
 
+const formatLinks = ({ a, b, oneway }) => `${a.join(", ")} ${oneway ? "→" : "↔"} ${b.join(", ")}`;
+/**
+ * The faults that last, besides request faults and halted brokers, by their name in the events.
+ *
+ * label(fault): the text on the bar; false if the fault does not last with these arguments.
+ * endsWith: the faults that repair or replace it, if they name the same broker or none. "down" and "up" are
+ *   the exit and the start of its broker.
+ * isInState: `hello` and `state` show whether it is active.
+ */
+const LASTING = {
+  partition: { label: (fault) => `cut: ${formatLinks(fault)}`, endsWith: ["heal"], isInState: true },
+  set_link: { label: (fault) => `slow: ${formatLinks(fault)}`, endsWith: ["heal"], isInState: true },
+  drop_idle: { label: () => "idle connections dropped", endsWith: ["heal"], isInState: true },
+  drop_connects: { label: ({ broker }) => `broker ${broker}: connects ignored`, endsWith: ["heal", "up"], isInState: true },
+  freeze_metadata: { label: ({ broker }) => `broker ${broker}: stale metadata`, endsWith: ["thaw_metadata", "down"], isInState: true },
+  rotate_certificate: { label: ({ broker, expired, trusted }) => (expired || !trusted) && `broker ${broker}: invalid certificate`, endsWith: ["rotate_certificate"] },
+  stop_schema_registry: { label: () => "registry stopped", endsWith: ["start_schema_registry"] },
+  fail_schema_registry: { label: ({ times }) => times === null && "registry fault", endsWith: ["heal_schema_registry", "fail_schema_registry"] },
+};
+
 export class LiveSteps {
   partitions = []; // names, in the order of their indexes
   controllers = new Set(); // the ids of the dedicated ones
   gaps = []; // the unknown times, as the picture takes them
   missingSince = -Infinity; // the end of the previous connection
   #rules = new Map(); // the request faults, by their id and their beginning
+  #lasting = []; // the periods of the faults in LASTING
   #indexes = new Map();
   #states = new Map(); // by partition: leader, epoch, isr, ends, high watermark
   #brokers = new Map(); // up, paused or down
@@ -26,12 +47,13 @@ export class LiveSteps {
     return [...this.#brokers.keys()].sort((a, b) => a - b);
   }
 
-  /** The times in which request faults were active. */
+  /** The times in which request faults and other lasting faults were active, oldest first. */
   get periods() {
-    return [...this.#rules.values()].map(({ id, since_ms: sinceMs, fired, rule, to }) => {
+    const rules = [...this.#rules.values()].map(({ id, since_ms: sinceMs, fired, rule, to }) => {
       const hits = `${fired.toLocaleString("en")} ${fired === 1 ? "hit" : "hits"}${to === Infinity ? " so far" : ""}`;
       return { from: sinceMs / 1_000, to, label: `fault ${id}: ${hits}`, text: `request fault ${id} (${rule}): ${hits}` };
     });
+    return [...rules, ...this.#lasting].sort((a, b) => a.from - b.from);
   }
 
   /** Return what happened to all brokers and partitions, and to the records of one partition. */
@@ -82,6 +104,7 @@ export class LiveSteps {
   interrupt(from, to, isReplaced) {
     this.gaps.push({ from, to });
     this.endRules(from, []);
+    this.#endLasting(from, (period) => isReplaced || LASTING[period.name].isInState);
     if (!isReplaced) return;
     this.forgetTopics(() => true, from, "ended with its cluster");
     for (const id of this.#brokers.keys()) {
@@ -99,6 +122,34 @@ export class LiveSteps {
   endRules(at, active) {
     for (const rule of this.#rules.values()) rule.to = rule.to === Infinity ? at : rule.to;
     for (const rule of active) this.setRule(rule);
+  }
+
+  /** End the lasting faults that a fault repairs, and begin its own period if it lasts. */
+  applyFault(at, fault) {
+    this.#endLasting(at, ({ name, broker }) => LASTING[name].endsWith.includes(fault.name) && (fault.broker ?? broker) === broker);
+    this.#beginLasting(at, fault, false);
+  }
+
+  /** Follow a state, which also has the faults whose events are missing. */
+  matchFaults(at, { network_faults: network, brokers }) {
+    const frozen = brokers.filter((each) => each.frozen).map(({ id }) => ({ name: "freeze_metadata", broker: id, text: `broker ${id} began to send stale metadata` }));
+    const active = [...network, ...frozen];
+    this.#endLasting(at, ({ name, text }) => LASTING[name].isInState && !active.some((fault) => fault.text === text));
+    for (const fault of active) this.#beginLasting(at, fault, true);
+  }
+
+  #beginLasting(at, fault, beganEarlier) {
+    const { name, broker, text } = fault;
+    const label = LASTING[name]?.label(fault);
+    if (!label || this.#lasting.some((period) => period.to === Infinity && period.text === text)) return;
+    this.#lasting.push({ name, broker, from: at, to: Infinity, label, text, beganEarlier });
+    if (this.#lasting.length > PERIODS_MAX) this.#lasting.splice(Math.max(0, this.#lasting.findIndex(({ to }) => to < Infinity)), 1);
+  }
+
+  #endLasting(at, hasEnded) {
+    for (const period of this.#lasting) {
+      if (period.to === Infinity && hasEnded(period)) period.to = at;
+    }
   }
 
   ensurePartition(data) {
@@ -138,6 +189,7 @@ export class LiveSteps {
     const before = this.#brokers.get(id) ?? "up";
     this.#brokers.set(id, state);
     if (before !== state) this.addChange(at, KIND_BY_STATE[state], text, { broker: id });
+    if ((before === "down") !== (state === "down")) this.applyFault(at, { name: state === "down" ? "down" : "up", broker: id });
   }
 
   /** Add a loss. The offsets that the replica fills again are new records, whatever the samples show. */
@@ -185,6 +237,7 @@ const ACTS = {
     live.controllers = new Set(data.controllers.map(({ id }) => id));
     for (const node of [...data.brokers, ...data.controllers]) live.broker(at, node);
     live.endRules(at, data.request_faults);
+    live.matchFaults(at, data);
     const names = new Set(data.topics?.map(({ name }) => name));
     if (data.topics !== null) live.forgetTopics((topic) => !names.has(topic), at);
     for (const partition of data.partitions) {
@@ -193,6 +246,7 @@ const ACTS = {
       if (!isKnown) live.setLeader(at, partition);
     }
   },
+  state: (live, data, at) => live.matchFaults(at, data),
   leader: (live, data, at) => live.setLeader(at, data),
   isr: (live, data, at) => live.setIsr(at, data),
   broker: (live, data, at) => live.broker(at, data),
@@ -219,4 +273,5 @@ const ACTS = {
 /** Show a fault in the words of the server, in the lane of the broker that it singles out. */
 function addFault(live, data, at) {
   live.addChange(at, "fault", data.text, { broker: data.victim ?? data.broker ?? -1 });
+  live.applyFault(at, data);
 }

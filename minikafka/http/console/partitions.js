@@ -10,6 +10,7 @@ import { makeMenu } from "./menu.js";
 import { linkTo, select } from "./selection.js";
 
 const HALTED = ["down", "paused"];
+const EXPANDED = "minikafka.expanded"; // the tab keeps the names of the expanded topics across a reload
 const OVERSCAN = 8;
 const MANY_BROKERS = 7;
 const ROOMY_PX = 70;
@@ -21,7 +22,7 @@ export class Partitions {
   #tops = [];
   #height = 0;
   #shape = -1;
-  #expanded = new Set();
+  #expanded = new Set(JSON.parse(sessionStorage.getItem(EXPANDED)));
   #heights = { topic: 0, partition: 0 };
   #roomy = true;
   #flashes = 0;
@@ -180,6 +181,7 @@ export class Partitions {
       type: "button", class: "toggle", title: name,
       click: () => {
         if (!this.#expanded.delete(name)) this.#expanded.add(name);
+        sessionStorage.setItem(EXPANDED, JSON.stringify([...this.#expanded]));
         this.draw(true);
       },
     }, h("span", {}, name));
@@ -284,5 +286,5 @@ function roleOf(partition, id, state) {
   const sentence = `broker ${id} follows${lag === null ? "" : `, ${formatCount(lag, "record")} behind`}`;
   if (partition.isr.includes(id)) return ["in-sync", behind ?? "in sync", behind ?? "=", `${sentence}, in sync`];
   if (state === "down") return ["down", "down", "✕", `broker ${id} is down, out of sync`];
-  return ["behind", behind ?? "out of sync", behind ?? "≠", `${sentence}, out of sync`];
+  return ["behind", behind ? `out of sync, ${behind}` : "out of sync", behind ? `≠ ${behind}` : "≠", `${sentence}, out of sync`];
 }

@@ -67,15 +67,19 @@ function updateFields(types) {
   byId("native").closest("label").hidden = !PARTS.some((part) => ["AVRO", "PROTOBUF"].includes(types.get(byId(`${part}-schema`).value)));
 }
 
+/** A line without = is a header without a value. One in HTTP's notation would silently become a long name. */
+function readHeader(line) {
+  const at = line.indexOf("=");
+  if (at < 0 ? line.includes(":") : /:\s/.test(line.slice(0, at))) throw new Error(`write the header as ${line.replace(/:\s*/, "=")}, with = after its name.`);
+  return at < 0 ? { key: line } : { key: line.slice(0, at), value: line.slice(at + 1) };
+}
+
 function readRecord(types) {
   const partition = byId("to-partition").value;
   const record = {
     key: byId("key").value || null,
     value: byId("tombstone").checked ? null : byId("value").value,
-    headers: byId("headers").value.split("\n").filter((line) => line.trim() !== "").map((line) => {
-      const at = line.indexOf("=");
-      return at < 0 ? { key: line } : { key: line.slice(0, at), value: line.slice(at + 1) };
-    }),
+    headers: byId("headers").value.split("\n").filter((line) => line.trim() !== "").map(readHeader),
     ...(partition === "" ? { partitioner: byId("partitioner").value || null } : { partition: Number(partition) }),
     acks: Number(byId("acks").value),
   };

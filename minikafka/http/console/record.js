@@ -1,7 +1,7 @@
 // One record: its line, and all of it after a click.
 
 import { get, topicPath } from "./api.js";
-import { count, escapeControls, h, moment, pill } from "./dom.js";
+import { count, escapeControls, h, LATEST_MS, moment, pill, zoneAt } from "./dom.js";
 import { openReset } from "./reset.js";
 
 const SHORT = 300;
@@ -35,14 +35,17 @@ export function makeRecord(topic, record, text) {
 }
 
 /** Fill an element with what has happened to a record so far. */
-async function showHistory(element, topic, { partition, offset }) {
+async function showHistory(element, topic, { partition, offset, timestamp_ms: timestampMs }) {
   const about = (text) => h("p", { class: "about" }, text);
   element.replaceChildren(about("History: loading…"));
+  // The zone is that of the record's row, even if the browser's has changed since for daylight saving time.
+  const zoneMs = timestampMs >= 0 && timestampMs <= LATEST_MS ? timestampMs : Date.now();
+  const minutes = Math.round(-new Date(zoneMs).getTimezoneOffset());
   try {
-    const { text } = await get(topicPath(topic, `/partitions/${partition}/history?offset=${offset}`));
+    const { text } = await get(topicPath(topic, `/partitions/${partition}/history?offset=${offset}&utc_offset_minutes=${minutes}`));
     const steps = text.split("\n").flatMap((line) => [
       h("span", { class: "time" }, line.slice(0, TIME_WIDTH).trim()), h("span", {}, line.slice(TIME_WIDTH).trim())]);
-    element.replaceChildren(about("History, in the cluster's time zone"), h("div", { class: "steps" }, ...steps));
+    element.replaceChildren(about(`History, in UTC${zoneAt(zoneMs)}`), h("div", { class: "steps" }, ...steps));
   } catch (error) {
     element.replaceChildren(about(`History: unknown, because ${error.message}`));
   }
@@ -68,11 +71,11 @@ function findForm(value, decoded, wanted, prefix = "") {
   return { text: forms[index], at: places[index], isOtherForm: index > 0, usual: forms[0] };
 }
 
-/** Return the pattern for a text as it is typed or as JSON has it. Indented JSON has more spaces than a stored value. */
+/** Return the pattern for a text as it is typed or as JSON has it. As in the server's search, spaces around JSON's punctuation do not count. */
 function patternOf(wanted) {
   const literal = (text) => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
   const forms = [wanted, JSON.stringify(wanted).slice(1, -1)].map((form) =>
-    literal(escapeControls(form)).replace(/(":|,|\\[{[]) ?(?=.)/g, "$1\\s*"));
+    escapeControls(form).split(/\s*([[\]{},:])\s*/).filter(Boolean).map(literal).join("\\s*"));
   return new RegExp(`(${forms.join("|")})`, "iu");
 }
 

@@ -119,8 +119,10 @@ function describeOffsets({ partitions }) {
 }
 
 /** Blame a fault only for what it gave, because a request that it has only slowed can fail for a real reason. */
-function describeResult({ answered, errors, fault_errors: faultErrors, closed, acks, dropped }) {
-  if (answered) return errors.map((error) => (faultErrors.includes(error) ? `${error} (by a fault)` : error)).join(", ") || "ok";
+function describeResult({ api: name, answered, unreceived, errors, fault_errors: faultErrors, closed, acks, dropped }) {
+  const failure = errors.map((error) => (faultErrors.includes(error) ? `${error} (by a fault)` : error)).join(", ");
+  if (answered) return failure || "ok";
+  if (unreceived) return `${failure || (name === "Produce" ? "stored" : "handled")}, but the client was no longer connected`;
   // A fault gives itself as the reason, in Python's notation.
   if (dropped) return `${closed === null ? "no response" : "connection closed"} (by a fault)`;
   if (closed !== null) return `connection closed: ${closed}`;

@@ -8,6 +8,7 @@ import { showChoice } from "./selection.js";
 import { fixTarget, groupTarget, topicTarget } from "./targets.js";
 
 const PATH = "v1/groups/reset-offsets";
+const RETRY_MS = 1_000;
 const form = byId("reset");
 const submit = form.querySelector("[type=submit]");
 
@@ -25,7 +26,10 @@ export function openReset({ group, topic, partition, offset }) {
     plan = null;
     showPlan(null, body === null ? describeMissingField(isForGroup && topic === undefined) : "Reading the offsets…");
     showLine("reset-result", "");
-    if (body === null) return;
+    if (body !== null) await loadPlan(body, signal);
+  };
+
+  const loadPlan = async (body, signal) => {
     try {
       const made = await makePlan(body, signal);
       signal.throwIfAborted();
@@ -33,7 +37,10 @@ export function openReset({ group, topic, partition, offset }) {
       if (plan.isNewGroup) showPlan(plan, `There is no group ${plan.group}. Check the name, or create the group with these offsets.`, true);
       else showPlan(plan, "The group reads the record at the new offset next.");
     } catch (error) {
-      if (!signal.aborted) showPlan(null, errorText(error), true);
+      if (signal.aborted) return;
+      showPlan(null, errorText(error), true);
+      // The error advises stopping the consumers, and no input follows that.
+      if (error.name === "NON_EMPTY_GROUP") setTimeout(() => signal.aborted || loadPlan(body, signal), RETRY_MS);
     }
   };
 

@@ -16,10 +16,10 @@ export function startToken(reconnect) {
   };
   // Browsers do not send the part after #. Remove it all the same, so that a copied URL has no token.
   const takeFromUrl = (previousUrl) => {
-    const match = /^#token=(.*)$/.exec(location.hash);
-    if (match === null) return;
-    history.replaceState(null, "", previousUrl);
-    useToken(decodeUrlPart(match[1]));
+    const [, view, token] = /^(.*?)#token=(.*)$/.exec(location.hash) ?? [];
+    if (token === undefined) return;
+    history.replaceState(null, "", view || previousUrl);
+    useToken(decodeUrlPart(token));
   };
   takeFromUrl(location.pathname);
   addEventListener("hashchange", ({ oldURL }) => takeFromUrl(oldURL));

@@ -45,6 +45,9 @@ _CONTROL_CHARACTER = re.compile(r"[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 _ESCAPE = re.compile(r"\\u([0-9a-fA-F]{4})")
 _SEPARATOR = "\uffff"
 """Unicode assigns no character to it, whereas a search can ask for a zero byte."""
+_JSON_TOKEN = re.compile(r'"(?:[^"\\]++|\\.?)*+"?|[\[\]{},:]|[^\s"\[\]{},:]+')
+_JSON_PUNCTUATION = frozenset("[]{},:")
+_START_OF_JSON = re.compile(r"\s*[\[{]")
 _POLL_SECONDS = 0.05
 _DECODED_RECORDS = 1_000
 _DECODED_BYTES = 256 << 10
@@ -85,6 +88,7 @@ def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], b
     """Return a function that finds a text, in any case, in what the console shows of a record."""
     unescaped = _ESCAPE.sub(lambda match: chr(int(match[1], 16)), text)  # the console spells out invisible characters
     forms = dict.fromkeys(form.casefold() for form in (*forms_in_json(text), unescaped))
+    fragments = _read_as_json_fragments(text.casefold())
 
     # Only the whole word finds tombstones, or else each of its letters would.
     finds_tombstones = text.casefold() == "null"
@@ -93,12 +97,37 @@ def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], b
         texts = [
             *_searchable_forms(record.key, decoded.get("decoded_key")),
             *_searchable_forms(record.value, decoded.get("decoded_value")),
-            *(f"{name}={form}" for name, value in record.headers for form in _searchable_forms(value)),
         ]
-        whole = _SEPARATOR.join(texts).casefold()
-        return any(form in whole for form in forms) or (finds_tombstones and record.value is None)
+        headers = [(name, form) for name, value in record.headers for form in _searchable_forms(value)]
+        whole = _SEPARATOR.join([*texts, *map("=".join, headers)]).casefold()
+        if any(form in whole for form in forms) or (finds_tombstones and record.value is None):
+            return True
+        return any(
+            _has_json_tokens(each, tokens)
+            for tokens in fragments
+            if all(token in whole for token in tokens)  # this is much faster than splitting the record
+            for each in (*texts, *(form for _, form in headers))
+        )
 
     return matches if text else lambda *_: True
+
+
+def _read_as_json_fragments(text: str) -> list[list[str]]:
+    """Return the tokens of a part of a JSON text, which may begin outside a string or inside one.
+
+    >>> _read_as_json_fragments('id" : 17'), _read_as_json_fragments("two words")
+    ([['id"', ':', '17']], [])
+    """
+    first, *rest = _JSON_TOKEN.findall(f'"{text}')
+    readings = [_JSON_TOKEN.findall(text), [first[1:], *rest]]
+    return [tokens for tokens in readings if not _JSON_PUNCTUATION.isdisjoint(tokens)]
+
+
+def _has_json_tokens(text: str, tokens: list[str]) -> bool:
+    """Return True if a text is a JSON object or array that has these tokens in a row, with any spaces between them."""
+    if not _START_OF_JSON.match(text):
+        return False
+    return _SEPARATOR.join(tokens) in _SEPARATOR.join(_JSON_TOKEN.findall(text.casefold()))
 
 
 def _searchable_forms(data: bytes | None, decoded: dict[str, Any] | None = None) -> tuple[str, ...]:

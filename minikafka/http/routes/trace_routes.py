@@ -1,6 +1,7 @@
 """The routes that tell what has happened to a record."""
 
 import re
+from datetime import timedelta, timezone
 from typing import Annotated, Any
 
 from msgspec import Meta
@@ -41,6 +42,10 @@ class HistoryQuery(Fields):
     """Selects one record."""
 
     offset: Annotated[Count, openapi_description("Offset of the record.")]
+    utc_offset_minutes: Annotated[
+        Annotated[int, Meta(ge=-1439, le=1439)] | None,
+        openapi_description("The time zone of the text, in minutes east of UTC. The default is that of the cluster."),
+    ] = None
 
 
 class HistoryBody(Fields):
@@ -76,4 +81,6 @@ def _parse_query(call: ApiRequest) -> tuple[bytes, str | None]:
 async def get_record_history(call: ApiRequest) -> dict[str, Any]:
     """Return the history of the record at an offset."""
     partition = TopicPartition(call.given["topic"], call.given["partition"])
-    return {"text": await run_in_turns(trace_offset(brokers_of(call.cluster), partition, call.given["offset"]))}
+    minutes = call.given["utc_offset_minutes"]
+    zone = None if minutes is None else timezone(timedelta(minutes=minutes))
+    return {"text": await run_in_turns(trace_offset(brokers_of(call.cluster), partition, call.given["offset"], zone))}

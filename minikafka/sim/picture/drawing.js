@@ -43,7 +43,7 @@ class Drawing {
   #symbols = new Set(); // the legend explains only those that were drawn
   #bottom = MARGIN; // of the parts so far
   #lanesTop = 0;
-  #topHeight = LANE; // the first lane grows with the rows of request faults
+  #topHeight = LANE; // the first lane grows with the rows of lasting faults
 
   constructor(scene) {
     this.#scene = scene;
@@ -175,14 +175,14 @@ class Drawing {
     return right - left;
   }
 
-  /** Return the visible periods of request faults, each in the first row that has room for it and its label. */
+  /** Return the visible periods of lasting faults, each in the first row that has room for it and its label. */
   #placePeriods() {
     const { periods, view, width } = this.#scene;
     const rowEnds = [];
     const placed = periods.filter(({ from, to }) => from <= view.to && to >= view.from).map((period) => {
       const [left, right] = this.#edges(period.from, period.to);
-      const labelWidth = widthOf(period.label, 11) + 8;
-      const labelX = labelWidth < right - left ? left : right + labelWidth < width ? right : left - labelWidth;
+      const labelWidth = widthOf(visible(period.label), 11) + 8;
+      const labelX = labelWidth < right - left ? left : right + labelWidth < width ? right : Math.max(LEFT, left - labelWidth);
       const free = rowEnds.findIndex((end) => end < Math.min(left, labelX));
       const row = free < 0 ? Math.min(rowEnds.length, PERIOD_ROWS_MAX - 1) : free;
       const hasRoom = free >= 0 || row === rowEnds.length;
@@ -197,16 +197,18 @@ class Drawing {
     for (const { from, to, row, label, labelX, text } of placed) {
       const y = this.#lanesTop + PERIODS_TOP + row * PERIOD_ROW;
       const pixel = (this.#scene.view.to - this.#scene.view.from) / this.#scene.width;
-      this.#bar("request fault", from, Math.max(to, from + 2 * pixel), y, PERIOD_ROW - 2, visible(text));
-      if (labelX !== null) this.#add("text", { x: labelX, y: y + 11, "font-size": 11, fill: COLOURS.text, "pointer-events": "none" }, label);
+      this.#bar("lasting fault", from, Math.max(to, from + 2 * pixel), y, PERIOD_ROW - 2, visible(text));
+      if (labelX !== null) this.#add("text", { x: labelX, y: y + 11, "font-size": 11, fill: COLOURS.text, "pointer-events": "none" }, visible(label));
     }
   }
 
-  /** Return a sentence for each request fault whose end, with its number of hits, is not among the notes. */
+  /** Return a sentence for each lasting fault whose start or end is not among the notes. */
   #describePeriods(placed) {
     const { view, time } = this.#scene;
-    return placed.filter(({ to }) => to > view.to).map(({ from, to, text }) =>
-      `Active ${to === Infinity ? `since ${time(from, 3)}` : `from ${time(from, 3)} to ${time(to, 3)}`} · ${text}`);
+    return placed.filter(({ from, to, beganEarlier }) => beganEarlier || from < view.from || to > view.to).map(({ from, to, text, beganEarlier }) => {
+      const start = `${beganEarlier ? "before " : ""}${time(from, 3)}`;
+      return `Active ${to === Infinity ? `since ${start}` : `from ${start} to ${time(to, 3)}`} · ${text}`;
+    });
   }
 
   #roles() {

@@ -74,7 +74,7 @@ export class Picture {
    *
    * controllers: the set of the `brokers` that are dedicated controllers.
    * gaps: the unknown times, {from, to, dropped, text}. `dropped` is "roles" or "faults" if only events are missing.
-   * periods: the times of request faults, {from, to, label, text}.
+   * periods: the times of lasting faults, {from, to, label, text, beganEarlier}. With `beganEarlier`, the true start is unknown.
    * record: [partition, offset]. `choice` also sets the period.
    * now: the end of the time.
    */

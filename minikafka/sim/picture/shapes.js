@@ -26,7 +26,7 @@ export const SYMBOLS = {
   "paused": box(COLOURS.paused, { stroke: COLOURS.way, "stroke-dasharray": "3 3" }),
   "unknown: not connected": box(COLOURS.line, { stroke: COLOURS.line }),
   "unknown: events dropped": box(COLOURS.line, { stroke: COLOURS.dim, "stroke-dasharray": "2 2" }),
-  "request fault": box(COLOURS.paused, { stroke: COLOURS.way }),
+  "lasting fault": box(COLOURS.paused, { stroke: COLOURS.way }),
   "has the record": dot(COLOURS.way),
   "record committed": ring,
   "has another record at this offset": dot(COLOURS.dim),

@@ -242,7 +242,8 @@ async def test_topic_request_without_a_quorum_names_the_voters_that_are_down() -
             assert answer.status in (503, 504)
             assert answer.value["error"]["message"] == (
                 "the metadata quorum has no majority (voter ids up: 1; down: 2, 3); "
-                "start 1 more voter (with controllers=1 or --controllers 1, no broker is a voter)"
+                "start 1 more voter "
+                "(next time, use controllers=1 or --controllers 1, so that the quorum needs no broker)"
             )
 
 

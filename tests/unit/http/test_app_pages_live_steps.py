@@ -18,6 +18,7 @@ HELLO = {
     "brokers": [{"id": each, "state": "up"} for each in (1, 2, 3)],
     "controllers": [],
     "request_faults": [],
+    "network_faults": [],
     "topics": [{"name": "orders"}],
     "partitions": [{"topic": "orders", "partition": 0, "leader": 1, "leader_epoch": 0, "isr": [1, 2, 3]}],
 }
@@ -101,6 +102,38 @@ def test_history_describes_a_leader_failover() -> None:
         "broker 1 was started again",
         "the links were cut",
         "broker 1 leads orders-0",
+    ]
+
+
+def test_each_lasting_fault_has_a_period_until_its_own_repair() -> None:
+    def fault(name: str, **fields: Any) -> tuple[str, dict[str, Any]]:
+        return "injection", {"name": name, "text": f"{name} {fields}", **fields}
+
+    found_cut = {"name": "partition", "a": [1], "b": [2], "oneway": True, "text": "the link was cut"}
+    events = [
+        ("hello", {**HELLO, "network_faults": [found_cut]}),
+        fault("freeze_metadata", broker=1),
+        fault("freeze_metadata", broker=2),
+        fault("drop_connects", broker=2),
+        fault("thaw_metadata", broker=1),
+        ("broker", {"id": 2, "state": "down"}),
+        ("broker", {"id": 2, "state": "up"}),
+        fault("heal"),
+        fault("fail_schema_registry", times=None),
+        fault("fail_schema_registry", times=1),
+        fault("rotate_certificate", broker=3, expired=True, trusted=True),
+        fault("rotate_certificate", broker=3, expired=False, trusted=True),
+        fault("stop_schema_registry"),
+        ("state", HELLO),
+    ]
+    assert after(events, "live.periods.map((each) => [each.label, each.from, each.to, each.beganEarlier])") == [
+        ["cut: 1 → 2", 1, 8, True],
+        ["broker 1: stale metadata", 2, 5, False],
+        ["broker 2: stale metadata", 3, 6, False],
+        ["broker 2: connects ignored", 4, 7, False],
+        ["registry fault", 9, 10, False],
+        ["broker 3: invalid certificate", 11, 12, False],
+        ["registry stopped", 13, None, False],
     ]
 
 

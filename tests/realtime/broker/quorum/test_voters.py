@@ -134,7 +134,7 @@ async def test_voter_change_without_a_majority_names_the_voters_that_are_down(
             assert raised.value.code in (ErrorCode.NOT_CONTROLLER, ErrorCode.REQUEST_TIMED_OUT)
             assert raised.value.message == (
                 f"the metadata quorum has no majority {message} "
-                "(with controllers=1 or --controllers 1, no broker is a voter)"
+                "(next time, use controllers=1 or --controllers 1, so that the quorum needs no broker)"
             )
 
 
