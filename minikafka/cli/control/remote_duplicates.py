@@ -12,15 +12,13 @@ from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.known_clusters import DEFAULT_HTTP
 from minikafka.cli.terminal.failures import CommandFailed
-from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
+from minikafka.cluster.client.consumer import HiddenByTransaction, IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.http.duplicate_causes import Comparison
 from minikafka.http.media import encode
 
 _GUESS_SECONDS = 2.0
-_ISOLATION_ADVICE = ", raise --timeout, or read uncommitted records too with --isolation read_uncommitted"
-"""`consume` has this option, but aborted records are no duplicates."""
 
 
 def find_api_or_compare(target: ConnectionOptions, url: str | None, findings: Findings) -> str | None:
@@ -66,8 +64,10 @@ async def _compare_topics(clients: ClusterClients, findings: Findings) -> None:
     for topic in topics:
         try:
             records = await _read_topic(clients, topic)
+        except HiddenByTransaction as error:  # --isolation is no cure here, because aborted records are no duplicates
+            findings.problems[topic] = f"{error.problem}; end the transaction, or raise --timeout"
         except (KafkaError, IncompleteRead) as error:
-            findings.problems[topic] = str(error).replace(_ISOLATION_ADVICE, ", or raise --timeout")
+            findings.problems[topic] = str(error)
         else:
             findings.answers.append(await _compare(topic, records, findings.is_by_key))
 

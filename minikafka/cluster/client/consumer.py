@@ -39,6 +39,21 @@ class IncompleteRead(Exception):
     """The records up to the end of a partition cannot all be read."""
 
 
+class HiddenByTransaction(IncompleteRead):
+    """An open transaction hides the last records of a partition.
+
+    Attributes:
+        problem: the message without its advice.
+    """
+
+    def __init__(self, problem: str) -> None:
+        advice = (
+            "end the transaction, raise --timeout, or read uncommitted records too with --isolation read_uncommitted"
+        )
+        super().__init__(f"{problem}; {advice}")
+        self.problem = problem
+
+
 class _Fetched(NamedTuple):
     """The records of one partition from one fetch, and the position after them.
 
@@ -211,9 +226,8 @@ class RemoteConsumer:
         end = self._ends[item.partition]
         if self._isolation == "read_committed" and 0 <= item.stable_offset < min(end, item.high_watermark):
             transaction = await self._cluster.admin.describe_open_transaction(partition, item.stable_offset)
-            raise IncompleteRead(
-                f"{transaction} still hides the offsets up to {end - 1} after {self._retry_s:g} s; end the "
-                "transaction, raise --timeout, or read uncommitted records too with --isolation read_uncommitted"
+            raise HiddenByTransaction(
+                f"{transaction} still hides the offsets up to {end - 1} after {self._retry_s:g} s"
             )
         if item.high_watermark < end:
             raise IncompleteRead(f"{partition} has shrunk from offset {end} to {item.high_watermark} during the read")
