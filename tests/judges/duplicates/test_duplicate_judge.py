@@ -2,7 +2,7 @@
 
 import pytest
 
-from minikafka.broker.clients import delivery_periods, refusals
+from minikafka.broker.clients import delivery_periods, refused_batches
 from minikafka.broker.clients.writes import WriteLedger
 from minikafka.cluster.duplicates import finder
 from minikafka.cluster.reports.repeated_delivery import RepeatedDeliveries
@@ -36,7 +36,7 @@ PLANTED_BUGS = {
         blame_the_poll_interval,
     ),
     "the first member keeps its stint": ("is not named", delivery_periods, "_is_same", lambda *_: True),
-    "no batch is overtaken": ("lacks the cause 'overtaken'", refusals.Refusals, "on_stored", lambda *_: []),
+    "no batch is overtaken": ("lacks the cause 'overtaken'", refused_batches.Refusals, "on_stored", lambda *_: []),
 }
 """A part of what the judge must report, and what replaces a function."""
 
