@@ -61,7 +61,7 @@ class StoredTopicNotes(Struct, frozen=True):
                 fix = self._advise_deletion(name, "create it again")
             else:
                 fix = self._advise_alteration(spec, count, keys)
-            self._print(f"--topic does not change the stored topic {name!r}, which has {differences}; {fix}")
+            self._print(f"--topic is not fully applied to the stored topic {name!r}, which has {differences}; {fix}")
             self.unchanged_topics.add(name)
         self._report_removed_configs(spec, topic.config)
 
