@@ -18,7 +18,8 @@ import psutil
 from minikafka.cli.data import target
 from minikafka.cli.detached.detach import hold_lock, join_project
 from minikafka.cli.detached.foreground_project import temporary_state
-from minikafka.cli.discovery import bootstrap, cluster_lookup, declared_addresses
+from minikafka.cli.discovery import bootstrap, cluster_lookup
+from minikafka.cli.discovery.declared_addresses import DeclaredAddresses
 from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
@@ -76,7 +77,11 @@ class MachineWithoutProcesses(Machine):
                 (target, "connect", self.connect),
                 (bootstrap, "connect", self.connect),
                 (cluster_lookup, "ApiClient", self.api_client),
-                (declared_addresses, "is_port_in_use", lambda host, port: bool(self.listener("brokers", f":{port}"))),
+                (
+                    DeclaredAddresses,
+                    "has_listener",
+                    lambda each: bool(each.broker and self.listener("brokers", each.broker)),
+                ),
             ):
                 stack.enter_context(mock.patch.object(module, name, replacement))
             stack.callback(lambda: [held.close() for held, _ in self.held.values()])

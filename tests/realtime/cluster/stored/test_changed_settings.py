@@ -137,7 +137,7 @@ def test_command_applies_a_changed_setting_or_fails_or_has_a_note(case, way, tmp
             if not code:
                 shown = shop.run(f"topics describe {case.topic}")[0]
                 assert f"{case.name}={case.value}" in shown or (case.name not in shown and case.value in ("1", "-1"))
-    assert ("does not change" in notes or "no effect" in notes) == (case.outcome == "note")
+    assert ("not fully applied" in notes or "no effect" in notes) == (case.outcome == "note")
     assert ("to change that" in notes or "Give that config again" in notes) == (case.outcome == "refused")
 
 
@@ -220,3 +220,16 @@ async def test_single_broker_applies_another_min_isr(tmp_path):
             await broker.stop()
 
     assert [await min_isr(config) for config in ({}, {MIN_ISR: "2"}, {}, {MIN_ISR: "1"})] == [1, 2, 2, 1]
+
+
+def test_deleting_a_damaged_record_lets_the_folder_open_whole(tmp_path):
+    start = Start({MIN_ISR: "2"}, {"retention.ms": "-1"})
+    with start.cluster(tmp_path) as cluster:
+        cluster.produce("orders", "tea")
+    (tmp_path / "settings.json").write_text("{")
+    with pytest.raises(DataDirectoryRefused, match=r"settings\.json is damaged.*Delete it"), start.cluster(tmp_path):
+        pass
+    (tmp_path / "settings.json").unlink()
+    with start.cluster(tmp_path) as cluster:
+        assert [record.value for record in cluster.records("orders")] == [b"tea"]
+        assert [described(cluster, "orders", name) for name in (MIN_ISR, "retention.ms")] == ["2", "-1"]

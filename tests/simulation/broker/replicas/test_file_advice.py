@@ -24,6 +24,7 @@ FOLLOWED = {
     "broker/replicas/best_copy.py": 1,
     "cluster/nodes/directory_scan.py": 2,  # in tests/realtime/cluster/stored/test_starts_from_files.py
     "cluster/stored/stored_start.py": 1,  # in tests/realtime/cluster/stored/test_starts_from_files.py
+    "cluster/stored/start_settings.py": 1,  # in tests/realtime/cluster/stored/test_changed_settings.py
     "cluster/standalone.py": 1,  # in test_best_copy.py
     "cli/serving/broker_command.py": 1,  # in tests/realtime/cli/serving/test_broker_processes.py
     "cli/settings/project_file.py": 1,  # moves a key within minikafka.toml, and no file
