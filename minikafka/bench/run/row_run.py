@@ -90,7 +90,7 @@ def run_virtually(
     Args:
         observe: gets the simulation first. The simulator then also checks the brokers' own rules.
     """
-    import_module("aiokafka")  # the simulator adapts only what is imported before the run
+    import_module("aiokafka")  # so that the run itself does not have to import it
     plan = experiment.cluster
     rows: list[ExperimentRow] = []
 

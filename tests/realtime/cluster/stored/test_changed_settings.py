@@ -152,7 +152,7 @@ def test_command_in_a_refusal_lets_the_next_start_succeed(tmp_path):
 
 
 @pytest.mark.long
-def test_declaring_a_topic_of_a_running_cluster_in_memory_protects_it_or_fails(tmp_path):
+def test_up_lengthens_the_retention_of_a_running_topic_and_refuses_more_replicas(tmp_path):
     with project_in(tmp_path / "shop") as shop:
         shop.up()
         shop.run("topics create orders --replication-factor 1")
@@ -222,7 +222,7 @@ async def test_single_broker_applies_another_min_isr(tmp_path):
     assert [await min_isr(config) for config in ({}, {MIN_ISR: "2"}, {}, {MIN_ISR: "1"})] == [1, 2, 2, 1]
 
 
-def test_deleting_a_damaged_record_lets_the_folder_open_whole(tmp_path):
+def test_folder_opens_whole_after_a_damaged_settings_file_is_deleted(tmp_path):
     start = Start({MIN_ISR: "2"}, {"retention.ms": "-1"})
     with start.cluster(tmp_path) as cluster:
         cluster.produce("orders", "tea")

@@ -240,7 +240,7 @@ async def test_member_that_retries_a_record_by_seeking_is_stuck_until_the_printe
 
 
 @simulated
-async def test_replays_after_resets_are_not_stuck(s):
+async def test_group_that_rereads_records_after_offset_resets_is_not_called_stuck(s):
     await s.cluster.produce("orders", [b"x"] * 3)
     for name in ("first", "second", "third"):
         await run_member(s, name, 3, 3)

@@ -75,7 +75,7 @@ async def test_wait_for_a_group_that_seeks_back_does_not_take_the_start_of_a_nam
 
 
 @simulated
-async def test_wait_names_the_client_id_if_only_one_matching_would_end_it(s):
+async def test_wait_consumed_times_out_and_names_client_id_if_the_groups_connection_is_unknown(s):
     await s.cluster.produce("orders", ["old"] * 2)
     s.cluster.faults.add(FaultRule("ListOffsets", delay=3))  # both have asked before either fetches
     async with together(consumer(s, "archive", "earliest"), consumer(s, "alerts", "latest")):
