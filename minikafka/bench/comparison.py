@@ -44,13 +44,22 @@ def summarize_figure(path: str, runs: Sequence[ExperimentRow]) -> FigureRange:
     middle = median(values)
     if isinstance(values[0], int) and middle == int(middle):
         middle = int(middle)
-    low, high = (format_metric(path, bound(values)) for bound in (min, max))
-    details = [f"{low} to {high}"] if low != high else []
-    if len(values) < len(runs):
-        details.append(f"in {len(values)} of {len(runs)} runs")
-    text = format_metric(path, middle) + (f" ({' '.join(details)})" if details else "")
     cut_short = sum(path in run.lower_bounds for run in runs)
-    return FigureRange(path, text, middle, min(values), max(values), len(values), cut_short)
+    figure = FigureRange(path, "", middle, min(values), max(values), len(values), cut_short)
+    figure.text = format_range(figure, len(runs))
+    return figure
+
+
+def format_range(figure: FigureRange, runs: int, *, groups_digits: bool = False) -> str:
+    """Return the median of a measured figure, and in brackets how the runs of its row differ."""
+    middle, low, high = (
+        format_metric(figure.path, value, groups_digits=groups_digits)
+        for value in (figure.median, figure.min, figure.max)
+    )
+    details = [f"{low} to {high}"] if low != high else []
+    if figure.measured < runs:
+        details.append(f"in {figure.measured} of {runs} runs")
+    return middle + (f" ({' '.join(details)})" if details else "")
 
 
 def summarize_row(rows: Sequence[ExperimentRow], indexes: Sequence[int], paths: Mapping[str, str]) -> RowSummary:

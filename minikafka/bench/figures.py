@@ -78,17 +78,30 @@ def count_records_that_could_change(row: ExperimentRow, path: str) -> int:
     return (owner.unknown or 0) if name in _FROM_LOGS.split() else 0
 
 
-def format_metric(path: str, value: float | None) -> str:
+def format_metric(path: str, value: float | None, *, groups_digits: bool = False) -> str:
     """Return a figure as the table shows it.
 
-    >>> format_metric("longest_pause_s", 1.234), format_metric("latency_ms.p50", 3.21)
-    ('1.23', '3.2')
+    >>> format_metric("longest_pause_s", 1.234), format_metric("latency_ms.p50", 3210.4, groups_digits=True)
+    ('1.23', '3,210')
     """
     if value is None:
-        return "unknown" if path.rpartition(".")[2] in _OF_THE_CLUSTER else "-"
+        return "unknown" if _is_of_the_cluster(path) else "-"
+    return f"{value:{',' if groups_digits else ''}.{_decimals(path, value)}f}"
+
+
+def round_metric(path: str, value: float | None) -> float | None:
+    """Return a figure with the precision that the table shows."""
+    return None if value is None else round(value, _decimals(path, value))
+
+
+def _decimals(path: str, value: float) -> int:
     if isinstance(value, int) or path.endswith("per_s"):
-        return f"{value:.0f}"
-    return f"{value:.{int(value < 10) if 'latency' in path else 2}f}"
+        return 0
+    return int(value < 10) if "latency" in path else 2
+
+
+def _is_of_the_cluster(path: str) -> bool:
+    return path.rpartition(".")[2] in _OF_THE_CLUSTER
 
 
 def metric_paths_by_column_title(experiment: Experiment) -> dict[str, str]:
@@ -154,8 +167,8 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
             holds, words = _COMPARISONS[sign]
             if value is None or not holds(value, bound) or unknown or (is_lower_bound and not holds(math.inf, bound)):
                 at_least = "at least " if is_lower_bound else ""
-                text = format_metric(path, value)
-                actual = "was not measured" if text == "-" else f"is {at_least}{text}"
+                is_measured = value is not None or _is_of_the_cluster(path)
+                actual = f"is {at_least}{format_metric(path, value)}" if is_measured else "was not measured"
                 actual += f", and the state of {unknown:,} records is unknown" if unknown else ""
                 unmet.append(f"{path} {actual}; the file expects {words} {bound:g}.")
                 held.pop(path, None)

@@ -3,7 +3,7 @@
 Times are seconds since the start of the load. A figure that was not measured is None.
 """
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from typing import Any, Literal
 
 from msgspec import Struct, field, to_builtins
@@ -29,7 +29,8 @@ class Stall(Struct):
         cause: what the run observed during the pause, in sentences.
         producer: the producer that got no acknowledgement; None for a group or a command.
         is_lower_bound: the end of the load, or the repair after it, has cut the pause short.
-        observed: `cause` without the parts that only call it unknown. It is not in the JSON file.
+        observed: `cause` without the parts that only call it unknown. This field and the next are not in the JSON file.
+        states: the kinds of the states that `cause` names.
     """
 
     partition: str
@@ -40,6 +41,7 @@ class Stall(Struct):
     producer: str | None = None
     is_lower_bound: bool = False
     observed: str = ""
+    states: list[str] = []
 
 
 class AffectedRecords(Struct):
@@ -72,6 +74,11 @@ class OutcomeCause(Struct):
     settings: dict[str, Any] = {}
     group: str | None = None
     records: int = 0
+
+    @property
+    def finding(self) -> Hashable:
+        """The cause without the evidence and the count of one run."""
+        return self.of, self.group, self.kind, self.reason, self.cure
 
 
 class FaultSpan(Struct):
@@ -239,25 +246,40 @@ class RowStory(Struct):
 
 
 class Explanation(Struct, frozen=True):
-    """A part of a row's sentence, a note or a condition, together with its form for a terminal.
+    """A finding of one run. Code decides by its level, its kind and what it is about, and only prints its words.
 
     Attributes:
-        kind: in the sentence, "delay" explains a time, and "warning" limits what the figures prove.
-            "unexplained" names pauses whose cause is at least partly unknown.
-        brief: the text without the numbers of one run, if possible, so that rows can share it.
-        subject: identifies a note that has numbers of one run. Of the notes with one subject, a row shows only the first.
+        level: in the row's sentence, "delay" explains a time, and "warning" limits what the figures prove.
+            "unexplained" names pauses whose cause is at least partly unknown. A "note" is a limit of the
+            measurement, and a "condition" is a setting that a reader needs to judge the figures.
+        kind: a short name, for example "late-producer".
+        about: what tells it from other findings of its kind, without the evidence of one run.
+        text: the finding with its evidence and its cure.
+        brief: a shorter text that depends only on `kind` and `about`, so that rows can share it; empty if there is none.
+        cure: the cure that goes with `brief`.
     """
 
-    kind: Literal["delay", "warning", "note", "unexplained"]
+    level: Literal["delay", "warning", "unexplained", "note", "condition"]
+    kind: str
+    about: tuple[str, ...]
     text: str
-    brief: str
+    brief: str = ""
     cure: str = ""
-    subject: str = ""
+
+    @property
+    def subject(self) -> tuple[str, ...]:
+        """What the same finding has in common in all runs."""
+        return self.kind, *self.about
 
 
-def measured_note(text: str, subject: str) -> Explanation:
-    """Return a note that has numbers of one run, and no briefer form."""
-    return Explanation("note", text, text, subject=subject)
+def note(kind: str, *about: str, text: str) -> Explanation:
+    """Return a note that has no brief form."""
+    return Explanation("note", kind, about, text)
+
+
+def condition(kind: str, *about: str, text: str) -> Explanation:
+    """Return a condition that has no brief form."""
+    return Explanation("condition", kind, about, text)
 
 
 class ExperimentRow(WriteFigures, kw_only=True):
@@ -285,14 +307,13 @@ class ExperimentRow(WriteFigures, kw_only=True):
         stalls: the longest ones, at most 20 of writes and 20 of each group, in the order of time.
         not_covered: the reason for each fault of the file that did not take place.
         unanswered_faults: the faults to which the cluster had not reacted when the load ended.
-        conditions: the settings that a reader needs to judge the figures, in sentences.
-        notes: limits of the measurement, for example that the load generator was too slow.
         unmet: a sentence for each line of `[expect]` that does not hold.
         violations: outcomes that Kafka rules out for the settings.
         lower_bounds: the paths of the figures that may be too low, for example because the load ended too early.
         repaired_s: when the run repaired the faults that lasted until the end of the load; None if none did.
-        sentence_parts: the sentence as a list. This field and the next are not in the JSON file.
-        explanations: the texts that have a brief form.
+        sentence_parts: the sentence as a list. This field and the next two are not in the JSON file.
+        explanations: the findings. The JSON file has the texts of some as `conditions` and `notes`.
+        given_figures: the columns that were not measured, by their titles.
     """
 
     settings: dict[str, Any] = {}
@@ -318,8 +339,6 @@ class ExperimentRow(WriteFigures, kw_only=True):
     causes: list[OutcomeCause] = []
     story: RowStory | None = None
     not_covered: dict[str, str] = {}
-    conditions: list[str] = []
-    notes: list[str] = []
     unmet: list[str] = []
     violations: list[str] = []
     controllers: list[int] = []
@@ -329,17 +348,33 @@ class ExperimentRow(WriteFigures, kw_only=True):
     unanswered_faults: list[str] = []
     sentence_parts: list[str] = []
     explanations: list[Explanation] = []
+    given_figures: dict[str, int | None] = {}
 
-    def keep_explanations(self, texts: Iterable[str | Explanation]) -> list[str]:
-        """Remember the brief forms of some texts, and return their full forms."""
-        texts = list(texts)
-        self.explanations += [each for each in texts if isinstance(each, Explanation)]
-        return [each.text if isinstance(each, Explanation) else each for each in texts]
+    @property
+    def conditions(self) -> list[str]:
+        """The settings that a reader needs to judge the figures, in sentences."""
+        return [each.text for each in self.explanations_at("condition")]
+
+    @property
+    def notes(self) -> list[str]:
+        """The limits of the measurement, for example that the load generator was too slow."""
+        return [each.text for each in self.explanations_at("note")]
+
+    def explanations_at(self, *levels: str) -> list[Explanation]:
+        """Return the findings of these levels, level after level."""
+        return [each for level in levels for each in self.explanations if each.level == level]
 
     def extend_sentence(self, parts: Iterable[str | Explanation]) -> None:
         """Add to the sentence. The short form leaves out a plain text, so the table must have its facts."""
-        self.sentence_parts += self.keep_explanations(parts)
+        parts = list(parts)
+        self.explanations += [each for each in parts if isinstance(each, Explanation)]
+        self.sentence_parts += [each.text if isinstance(each, Explanation) else each for each in parts]
         self.sentence = " ".join(self.sentence_parts)
+
+    def add_given_figure(self, title: str, value: int | None) -> None:
+        """Add a column whose value follows from the row's settings."""
+        self.given_figures[title] = value
+        self.figures[title] = "-" if value is None else str(value)
 
 
 class FigureRange(Struct):
@@ -441,8 +476,9 @@ class ExperimentResults(Struct):
     def as_dict(self) -> dict[str, Any]:
         """Return the content of the JSON file."""
         content: dict[str, Any] = to_builtins(self)
-        for row in content["rows"]:
-            del row["sentence_parts"], row["explanations"]
+        for run, row in zip(self.rows, content["rows"], strict=True):
+            del row["sentence_parts"], row["explanations"], row["given_figures"]
+            row |= {"conditions": run.conditions, "notes": run.notes}
             for stall in row["stalls"]:
-                del stall["observed"]
+                del stall["observed"], stall["states"]
         return content

@@ -7,11 +7,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from importlib import metadata
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from minikafka.bench.comparison import compare_rows, describe_method, summarize_row
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title, metric_value, unmet_expectations
 from minikafka.bench.file.sweep import SweepRow
-from minikafka.bench.results import ExperimentResults, ExperimentRow
+from minikafka.bench.results import ExperimentResults, ExperimentRow, condition, note
 from minikafka.core.base.passwords import make_password_masker, mask_passwords_in_json
 from minikafka.version import __version__
 
@@ -92,9 +94,9 @@ def _add_remarks_on_sweep(sweep: Sequence[SweepRow], finished: Mapping[Run, Expe
     elections = {str(row.experiment.cluster.config.get("unclean.leader.election.enable")) for row in sweep}
     for run, row in finished.items():
         if has_seeds and _repeats_one_timing(sweep[run.row].experiment):
-            row.conditions.append(_SEEDS_REPEAT_ONE_TIMING)
+            row.explanations.append(condition("one-timing", text=_SEEDS_REPEAT_ONE_TIMING))
         if len(elections) > 1 and any(cause.kind == "unflushed" for cause in row.causes):
-            row.notes.append(_BOTH_SETTINGS_LOSE)
+            row.explanations.append(note("both-settings-lose", text=_BOTH_SETTINGS_LOSE))
 
 
 def _repeats_one_timing(experiment: Experiment) -> bool:
@@ -137,7 +139,11 @@ def _hide_passwords(results: ExperimentResults, changes: Mapping[str, Any], mask
         f"{key}={json.dumps(value, default=str)}" for key, value in mask_passwords_in_json(dict(changes), mask).items()
     ]
     for row in results.rows:
-        row.settings, row.setting, row.notes = mask_passwords_in_json([row.settings, row.setting, row.notes], mask)
+        row.settings, row.setting = mask_passwords_in_json([row.settings, row.setting], mask)
+        # A note can quote the error of a client library or of a command.
+        row.explanations = [
+            replace(each, text=mask(each.text)) if each.level == "note" else each for each in row.explanations
+        ]
 
 
 def _texts_with_possible_passwords(experiments: Sequence[Experiment]) -> Iterator[str]:

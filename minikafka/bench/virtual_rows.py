@@ -69,7 +69,7 @@ def _describe_failure(report: Report) -> str:
     if report.violations == [_FAILED]:
         return report.text
     if report.violations == ["crash"]:
-        return f"the run ended early, {report.text.rpartition(': ')[2]}"
+        return f"the run ended early, because {report.text}"
     return f"the run ended early:\n{report.text}"
 
 

@@ -12,6 +12,7 @@ from minikafka.bench.results import (
     RowStory,
     Series,
     Stall,
+    note,
 )
 
 FAULT_S = 3.0
@@ -54,7 +55,7 @@ def paused_row(pause_s: float, *, rate: int = 500, seconds: int = 12, lost: int 
         ),
         harms=[AffectedRecords("lost", 2.5, FAULT_S, lost)] if lost else [],
         story=story if lost else None,
-        notes=[f"The load generator was late.{text}"] if lost else [],
+        explanations=[note("late", text=f"The load generator was late.{text}")] if lost else [],
         unmet=[f"{lost} records were lost.{text}"] if lost else [],
         violations=[f"A record with acks=all is missing.{text}"] if lost else [],
     )

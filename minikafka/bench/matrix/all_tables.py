@@ -91,7 +91,7 @@ def run_cell(cell: Cell, seed: int) -> Report:
     result = run(simulate_cell, seed=seed, keep_trace=False, **cell.table.options, **cell.row.options)
     text = result.text() if result.error is not None else json.dumps(asdict(result.value))
     return Report(
-        seed, result.hash, result.violations, virtual_s=result.virtual, wall_s=result.outcome.wall_s, text=text
+        seed, result.hash, result.violations, result.virtual, result.outcome.wall_s, text=text, sentence=result.sentence
     )
 
 

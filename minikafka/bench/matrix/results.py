@@ -42,7 +42,8 @@ class CellResult:
     def add_run(self, seed: int, report: Report) -> None:
         """Add a run."""
         if not report.ok:
-            self.errors[seed] = report.text.strip().rpartition("\n")[2] or report.verdict
+            # An error outside the scenario has no sentence, only Python's traceback.
+            self.errors[seed] = report.sentence or report.text.strip().rpartition("\n")[2] or report.verdict
             return
         self.runs += 1
         for letter in json.loads(report.text)["examples"]:

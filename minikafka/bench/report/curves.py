@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from minikafka.bench.figures import round_metric
 from minikafka.bench.report.labels import text_width, truncate_to_width
 from minikafka.bench.results import ExperimentResults, FigureRange, RowSummary
 from minikafka.harness.axes import Axis, format_number, linear_axis
@@ -100,8 +101,7 @@ class Curves:
         steady = {
             title: ranges[0].text if ranges[0].measured else "?"
             for title, ranges in figures.items()
-            if len(ranges) == len(self._summaries)
-            and {each.marked_text for each in ranges} == {ranges[0].text.split()[0]}
+            if len(ranges) == len(self._summaries) and _is_steady(ranges, self._summaries)
         }
         titles = [title for title in figures if title not in steady]
         parts = list(self._draw_legend(width))
@@ -194,6 +194,14 @@ class Curves:
             marks.append(html_element("g", "partial" if figure.measured < len(summary.rows) else "", *shapes))
         yield html_element("path", "median-line", d=path)
         yield from marks
+
+
+def _is_steady(ranges: Sequence[FigureRange], summaries: Sequence[RowSummary]) -> bool:
+    """Return True if all runs have the same value, as the table rounds it, or if none has a value."""
+    values = {round_metric(each.path, value) for each in ranges for value in (each.min, each.max)}
+    counts = zip((each.measured for each in ranges), (len(summary.rows) for summary in summaries), strict=True)
+    is_complete = all(measured in (0, runs) for measured, runs in counts)
+    return len(values) == 1 and is_complete and not any(each.cut_short for each in ranges)
 
 
 def _y_of(axis: Axis, value: float) -> float:

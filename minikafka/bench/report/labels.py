@@ -8,11 +8,14 @@ from minikafka.bench.results import ExperimentRow
 _CHARACTER_WIDTH = 7.2
 
 
+def format_settings(setting: Mapping[str, str]) -> str:
+    """Return the label of a row, such as `acks=1, fault=kill`."""
+    return ", ".join(f"{name}={value}" for name, value in setting.items())
+
+
 def format_settings_as_prefix(setting: Mapping[str, str]) -> str:
     """Return the label before a sentence about a row."""
-    if not setting:
-        return ""
-    return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
+    return f"{format_settings(setting)}: " if setting else ""
 
 
 def varying_titles(settings: Sequence[Mapping[str, str]]) -> list[str]:

@@ -7,7 +7,7 @@ from minikafka.bench.comparison import describe_comparisons
 from minikafka.bench.report import curves
 from minikafka.bench.report.labels import row_names, shared_settings_text, varying_titles
 from minikafka.bench.report.short_form import describe_unknown_causes
-from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
+from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_findings
 from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
 from minikafka.harness.axes import format_seconds
@@ -52,10 +52,10 @@ def render_results_page(results: ExperimentResults) -> str:
         _render_row_section(number, name, row, width, timelines)
         for number, (name, row) in enumerate(zip(row_names(rows), rows, strict=True), 1)
     ]
-    conditions = dict.fromkeys(condition for row in rows for condition in row.conditions)
+    conditions = dict.fromkeys([*row.explanations_at("condition") for row in rows])
     parts = [
         html_element("p", "dim", f"The experiment {results.benchmark} ran {clock}. {versions}"),
-        *(html_element("p", "warn", condition) for condition in conditions),
+        *(html_element("p", "warn", condition.text) for condition in conditions),
         *(html_element("p", "bad", problem) for problem in (results.failure, *results.left_behind) if problem),
         *_render_verdict(rows),
         *_render_results_table(rows),
@@ -117,7 +117,7 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
 def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     """Yield the table, and below it the figures and the notes that several rows all share."""
     settings = varying_titles([row.setting for row in rows])
-    shared_notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
+    shared_notes = shared_findings(rows, "note") if len(rows) > 1 else []
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
     steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
     figures = [title for title in figures if title not in steady]
@@ -134,7 +134,11 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
             *(html_element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
             *(html_element("div", "warn", f"Not covered: {n}, because {why}.") for n, why in row.not_covered.items()),
-            *(html_element("div", "", f"Note: {note}") for note in row.notes if note not in shared_notes),
+            *(
+                html_element("div", "", f"Note: {note.text}")
+                for note in row.explanations_at("note")
+                if note not in shared_notes
+            ),
         ]
         below = html_element("td", "", html_element("div", "remarks", *remarks), colspan=len(head))
         bodies.append(html_element("tbody", "", html_element("tr", "", *cells), html_element("tr", "", below)))
@@ -143,7 +147,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     if steady:
         values = "; ".join(f"{title} {rows[0].figures[title]}" for title in steady)
         yield html_element("p", "steady", f"The same in all rows: {values}.")
-    yield from (html_element("p", "", f"Note for all rows: {note}") for note in shared_notes)
+    yield from (html_element("p", "", f"Note for all rows: {note.text}") for note in shared_notes)
 
 
 def _render_row_section(

@@ -4,14 +4,13 @@ The table has the numbers, and gets a further column for each harm that the file
 need no number, and the rows that have the same cause share one statement.
 """
 
-from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from minikafka.bench.figures import metric_value
 from minikafka.bench.report.labels import varying_titles
 from minikafka.bench.report.shown_rows import worst_run
-from minikafka.bench.results import ExperimentResults, ExperimentRow, OutcomeCause
+from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, OutcomeCause
 from minikafka.core.base.words import format_list
 
 _HARMS_OF_WRITES = {
@@ -52,6 +51,10 @@ class Statement(NamedTuple):
 
     text: str
     cure: str = ""
+
+
+type _Found = Iterator[tuple[Hashable, Statement]]
+"""The findings of a run, each with its words. Rows that have equal findings share the words."""
 
 
 class ShortForm(NamedTuple):
@@ -113,7 +116,7 @@ def describe_unknown_causes(results: ExperimentResults) -> Iterator[str]:
         for cause in run.causes
         if not cause.reason and cause.kind != "ruled out"
     ]
-    subjects += [each.text for run in results.rows for each in run.explanations if each.kind == "unexplained"]
+    subjects += [each.text for run in results.rows for each in run.explanations_at("unexplained")]
     if subjects:
         yield f"Some causes are unknown: the observed events do not fully explain {format_list(dict.fromkeys(subjects))}."
 
@@ -124,62 +127,71 @@ def _reassure(results: ExperimentResults) -> Iterator[Statement]:
         yield Statement("No acknowledged record was lost.")
 
 
-def _failures(run: ExperimentRow) -> Iterator[Statement]:
-    yield from (Statement(f"Kafka rules this out: {_VIOLATIONS[name]}.") for name in run.violations)
-    yield from (Statement(f"Not as expected: {text}") for text in run.unmet)
+def _failures(run: ExperimentRow) -> _Found:
+    for name in run.violations:
+        yield name, Statement(f"Kafka rules this out: {_VIOLATIONS[name]}.")
+    yield from ((unmet, Statement(f"Not as expected: {unmet}")) for unmet in run.unmet)
 
 
-def _harms(run: ExperimentRow, *, has_shares: bool) -> Iterator[Statement]:
+def _harms(run: ExperimentRow, *, has_shares: bool) -> _Found:
     """Yield the causes. With `has_shares`, several causes of one outcome each say how many records they explain."""
-    outcomes: dict[str, Counter[Statement]] = {}
+    outcomes: dict[tuple[str, str | None], dict[Hashable, list[OutcomeCause]]] = {}
     for cause in run.causes:
-        outcome = _OUTCOMES[cause.of].format(cause.group)
-        outcomes.setdefault(outcome, Counter())[Statement(_reason(cause), cause.cure)] += cause.records
-    for outcome, reasons in outcomes.items():
-        for reason, records in reasons.items():
-            share = f" ({records:,} of the {reasons.total():,})" if has_shares and len(reasons) > 1 else ""
-            if reason != Statement("."):  # the table has the count, and `describe_unknown_causes` the rest
-                yield reason._replace(text=f"{outcome}{share}{reason.text}")
+        outcomes.setdefault((cause.of, cause.group), {}).setdefault(cause.finding, []).append(cause)
+    for findings in outcomes.values():
+        counts = {finding: sum(cause.records for cause in causes) for finding, causes in findings.items()}
+        for finding, (cause, *_) in findings.items():
+            # Without these, the table has the count, and `describe_unknown_causes` the rest.
+            if cause.reason or cause.cure or cause.kind == "ruled out":
+                share = (counts[finding], sum(counts.values())) if has_shares and len(counts) > 1 else None
+                yield (finding, share), Statement(_describe_harm(cause, share), cause.cure)
 
 
-def _reason(cause: OutcomeCause) -> str:
+def _describe_harm(cause: OutcomeCause, share: tuple[int, int] | None) -> str:
+    outcome = _OUTCOMES[cause.of].format(cause.group) + (f" ({share[0]:,} of the {share[1]:,})" if share else "")
     if cause.reason:
-        return f", because {cause.reason}."
-    return ", although no event permits that." if cause.kind == "ruled out" else "."
+        return f"{outcome}, because {cause.reason}."
+    return f"{outcome}, although no event permits that." if cause.kind == "ruled out" else f"{outcome}."
 
 
-def _delays(run: ExperimentRow) -> Iterator[Statement]:
-    return (Statement(each.brief, each.cure) for each in run.explanations if each.kind == "delay")
+def _in_brief(findings: Iterable[Explanation]) -> _Found:
+    """A finding without a brief form appears in full, so a new kind cannot be hidden by mistake."""
+    for each in findings:
+        yield (each.subject, Statement(each.brief, each.cure)) if each.brief else (each, Statement(each.text))
 
 
-def _notes(run: ExperimentRow) -> Iterator[Statement]:
-    """A note without a brief form appears in full, so a new kind of note cannot be hidden by mistake."""
-    yield from (Statement(f"Not covered: {name}, because {why}.") for name, why in run.not_covered.items())
-    yield from (Statement(each.brief, each.cure) for each in run.explanations if each.kind == "warning")
-    briefs = {each.text: Statement(each.brief, each.cure) for each in run.explanations}
-    yield from (briefs.get(text, Statement(text)) for text in (*run.notes, *run.conditions))
+def _delays(run: ExperimentRow) -> _Found:
+    return _in_brief(run.explanations_at("delay"))
+
+
+def _notes(run: ExperimentRow) -> _Found:
+    for name, why in run.not_covered.items():
+        yield (name, why), Statement(f"Not covered: {name}, because {why}.")
+    yield from _in_brief(run.explanations_at("warning", "note", "condition"))
 
 
 def _merge(
     settings: Sequence[Mapping[str, str]],
     runs_of_rows: Sequence[Sequence[ExperimentRow]],
-    find: Callable[[ExperimentRow], Iterable[Statement]],
+    find: Callable[[ExperimentRow], _Found],
 ) -> list[Statement]:
-    """Return each statement once, after the rows and the runs that have it. Those that all have come last."""
-    places: dict[Statement, dict[str, list[int]]] = {}
+    """Return a statement for each finding, after the rows and the runs that have it. Those that all have come last."""
+    statements: dict[Hashable, Statement] = {}
+    places: dict[Hashable, dict[str, list[int]]] = {}
     for row, runs in enumerate(runs_of_rows):
-        numbers: dict[Statement, set[int]] = {}
+        numbers: dict[Hashable, set[int]] = {}
         for run in runs:
-            for statement in find(run):
-                numbers.setdefault(statement, set()).add(run.run)
-        for statement, own in numbers.items():
-            places.setdefault(statement, {}).setdefault(_name_runs(own, len(runs)), []).append(row)
+            for finding, statement in find(run):
+                statements.setdefault(finding, statement)
+                numbers.setdefault(finding, set()).add(run.run)
+        for finding, own in numbers.items():
+            places.setdefault(finding, {}).setdefault(_name_runs(own, len(runs)), []).append(row)
     particular = []
     general = []
-    for statement, rows_by_runs in places.items():
+    for finding, statement in statements.items():
         labels = (
-            f"{name} {named_runs}".strip()
-            for named_runs, rows in rows_by_runs.items()
+            " ".join(filter(None, (name, named_runs)))
+            for named_runs, rows in places[finding].items()
             for name in name_rows(settings, rows)
         )
         if label := "; ".join(labels):

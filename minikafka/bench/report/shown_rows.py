@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from minikafka.bench.results import ExperimentResults, ExperimentRow, RowSummary
+from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, RowSummary
 from minikafka.core.base.words import format_count, format_list
 
 RANGES_TEXT = (
@@ -42,9 +42,9 @@ def rows_to_show(results: ExperimentResults, *, marks_lower_bounds: bool = True)
     return rows
 
 
-def shared_texts(texts_of_rows: Sequence[Sequence[str]]) -> list[str]:
-    """Return the texts that all rows have, which a reader needs only once."""
-    return [text for text in texts_of_rows[0] if all(text in own for own in texts_of_rows)]
+def shared_findings(rows: Sequence[ExperimentRow], level: str) -> list[Explanation]:
+    """Return the findings of a level that all rows have, which a reader needs only once."""
+    return [each for each in rows[0].explanations_at(level) if all(each in row.explanations for row in rows)]
 
 
 def worst_run(runs: Sequence[ExperimentRow]) -> ExperimentRow:
@@ -65,8 +65,7 @@ def _condense(summary: RowSummary, runs: Sequence[ExperimentRow]) -> ExperimentR
         unmet=[f"in run {run.run}, {text}" for run in runs for text in run.unmet],
         violations=[f"in run {run.run}, {text}" for run in runs for text in run.violations],
         not_covered={f"{name} in run {run.run}": why for run in runs for name, why in run.not_covered.items()},
-        conditions=list(dict.fromkeys(text for run in runs for text in run.conditions)),
-        notes=[*worst.notes, *_notes_of_other_runs(worst, runs)],
+        explanations=[*worst.explanations, *_findings_of_other_runs(worst, runs)],
     )
 
 
@@ -95,17 +94,11 @@ def _harm(run: ExperimentRow) -> tuple[float, ...]:
     )
 
 
-def _notes_of_other_runs(shown: ExperimentRow, runs: Sequence[ExperimentRow]) -> Iterator[str]:
-    """Yield the notes about other subjects than those so far."""
-    seen = set(_notes_by_subject(shown))
+def _findings_of_other_runs(shown: ExperimentRow, runs: Sequence[ExperimentRow]) -> Iterator[Explanation]:
+    """Yield the conditions and the notes about other subjects than those so far."""
+    seen = {each.subject for each in shown.explanations}
     for run in runs:
-        for subject, note in _notes_by_subject(run).items():
-            if subject not in seen:
-                seen.add(subject)
-                yield f"Run {run.run}: {note}"
-
-
-def _notes_by_subject(run: ExperimentRow) -> dict[str, str]:
-    """A note without numbers of its run is its own subject."""
-    subjects = {each.text: each.subject for each in run.explanations}
-    return {subjects.get(note) or note: note for note in run.notes}
+        for each in run.explanations_at("condition", "note"):
+            if each.subject not in seen:
+                seen.add(each.subject)
+                yield replace(each, text=f"Run {run.run}: {each.text}") if each.level == "note" else each

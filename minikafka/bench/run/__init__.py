@@ -17,6 +17,7 @@ The modules from "records" on do no I/O.
                             connectivity.py, client_delays.py
     figures                 row_figures.py, rates.py, failovers.py, backlogs.py, lower_bounds.py
     causes                  causes.py, pauses.py, obstacles.py, client_obstacles.py, hold_ups.py,
-                            hold_up_kinds.py, availability.py, client_limits.py, slow_links.py
+                            hold_up_kinds.py, pause_states.py, availability.py, client_limits.py,
+                            slow_links.py
     sentences               stories.py, risks.py, fixed_timing.py, cure_sentences.py
 """

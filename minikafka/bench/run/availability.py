@@ -4,15 +4,13 @@ import math
 from collections.abc import Iterable, Iterator, Mapping
 
 from minikafka.bench.results import RoleChange
-from minikafka.bench.run.causes import MIN_ISR, Observations
+from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.connectivity import Connectivity, InjectedFault
 from minikafka.bench.run.fault_history import FaultHistory
+from minikafka.bench.run.pause_states import State, Timeout
 from minikafka.core.base.ids import TopicPartition
 
-_NO_QUORUM = "the controller quorum had no majority"
-_SESSION = "the controller waits for broker.session.timeout.ms"
-_LAG = "it waits for replica.lag.time.max.ms"
 _NOTICE_S = 0.5
 """A change can be seen this long after it has happened, and a follower's last fetch can be this old."""
 
@@ -47,7 +45,7 @@ class Availability:
             if led == partition:
                 yield broker, *times
 
-    def explain_missing_leader(self, partition: TopicPartition, at_s: float) -> str | None:
+    def explain_missing_leader(self, partition: TopicPartition, at_s: float) -> State | None:
         """Return why a partition had no running leader at a time."""
         role = self.observations.leader_and_isr_at(partition, at_s)
         links = self._links_of(partition, at_s)
@@ -55,15 +53,14 @@ class Availability:
         if role.leader is not None and outage is None:
             return None
         if missing := self.history.at(at_s).faults_breaking_quorum():
-            return f"{_NO_QUORUM}, so it could not elect a leader{_in_brackets(missing)}"
+            return State("no-quorum-to-elect", faults=_names_of(missing))
         if outage is not None and role.leader is not None:
             return self._no_election_since(outage, role.leader, partition, at_s)
         absent = self._faults_of_absent_replicas(partition, role, links, at_s)
         is_single = len(self._replicas_of(partition)) == 1
-        reason = "its only replica was unavailable" if is_single else "no eligible replica was available"
-        return f"the partition had no leader, because {reason}{_in_brackets(absent)}"
+        return State("only-replica-down" if is_single else "no-eligible-replica", faults=_names_of(absent))
 
-    def explain_missing_replication(self, partition: TopicPartition, at_s: float, *, is_read: bool) -> str | None:
+    def explain_missing_replication(self, partition: TopicPartition, at_s: float, *, is_read: bool) -> State | None:
         """Return what kept the running leader of a partition from committing records at a time.
 
         Args:
@@ -75,7 +72,7 @@ class Availability:
         min_isr = self.observations.min_isr_at(partition, at_s)
         if len(role.isr) < min_isr and (not is_read or self.observations.rules.watermark_needs_min_isr):
             absent = self._faults_of_absent_replicas(partition, role, links, at_s)
-            return f"the ISR was smaller than {MIN_ISR}={min_isr}{_in_brackets(absent)}"
+            return State("small-isr", frozendict(least=min_isr), _names_of(absent))
         barriers = {
             follower: fault for follower in role.isr if (fault := links.fault_separating(role.leader, follower))
         }
@@ -83,21 +80,20 @@ class Availability:
             return None
         actual = self.history.at(at_s)
         if missing := actual.faults_breaking_quorum():
-            return f"{_NO_QUORUM}, so the ISR could not shrink{_in_brackets(missing)}"
+            return State("no-quorum-to-shrink", faults=_names_of(missing))
         controller = self._controller_at(at_s)
         if cut := actual.fault_blocking_heartbeats(role.leader, controller):
             return self._no_election_since(cut, role.leader, partition, at_s)
         follower, barrier = next(iter(barriers.items()))
         is_fenced_soon = links.fault_stopping(follower) or actual.fault_blocking_heartbeats(follower, controller)
         waited_s = self._seconds_until_removal(barrier, follower, partition, at_s)
-        timeouts = [_SESSION] if is_fenced_soon and waited_s >= self._session_min_s else []
-        timeouts += [_LAG] if waited_s >= self._lag_min_s else []
-        timeout = f" ({', or '.join(reversed(timeouts))})" if timeouts else ""
-        return f"the leader waited for its ISR to shrink after {barrier.text}{timeout}"
+        timeouts: list[Timeout] = ["lag"] if waited_s >= self._lag_min_s else []
+        timeouts += ["session"] if is_fenced_soon and waited_s >= self._session_min_s else []
+        return State("isr-shrinking", frozendict(fault=barrier.text), timeouts=tuple(timeouts))
 
-    def _no_election_since(self, fault: InjectedFault, leader: int, partition: TopicPartition, at_s: float) -> str:
+    def _no_election_since(self, fault: InjectedFault, leader: int, partition: TopicPartition, at_s: float) -> State:
         has_expired = self._seconds_until_removal(fault, leader, partition, at_s) >= self._session_min_s
-        return f"no new leader had been elected since {fault.text}" + (f" ({_SESSION})" if has_expired else "")
+        return State("no-election", frozendict(fault=fault.text), timeouts=("session",) if has_expired else ())
 
     def _seconds_until_removal(
         self, fault: InjectedFault, broker: int, partition: TopicPartition, at_s: float
@@ -154,7 +150,5 @@ class Availability:
         return list(dict.fromkeys(filter(None, faults)))
 
 
-def _in_brackets(faults: Iterable[InjectedFault]) -> str:
-    clauses = (each.text + ", and so lost its vote" * bool(each.effect.wipes) for each in faults)
-    texts = "; ".join(dict.fromkeys(clauses))
-    return f" ({texts})" if texts else ""
+def _names_of(faults: Iterable[InjectedFault]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(each.text + ", and so lost its vote" * bool(each.effect.wipes) for each in faults))

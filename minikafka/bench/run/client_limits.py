@@ -37,20 +37,22 @@ class ClientLimits:
 
     def describe(self, clients: Sequence[LoadClient]) -> Iterator[Explanation]:
         """Yield a sentence for each producer and each group that its own queue or its commits held up."""
-        worst_members: dict[str, tuple[float, str]] = {}
+        waits: dict[str, list[tuple[float, str, str]]] = {}
         cure = "Commit less often, or without waiting."
         for client in clients:
             plan = client.plan
             if isinstance(plan, ProducerPlan):
                 yield from self._describe_producer(client, plan)
             elif isinstance(plan, ConsumerPlan) and (waited_s := self._commit_waits_s(client, plan)):
-                sentence = (
-                    f"While group {plan.group} was behind, {client.name} waited {waited_s:.1f} s for its commits, "
-                    f'because of commit = "{plan.commit}". {cure}'
-                )
-                worst_members[plan.group] = max((waited_s, sentence), worst_members.get(plan.group, (0.0, "")))
-        for group, (_, sentence) in worst_members.items():
-            yield Explanation("delay", sentence, f"Group {group} waited for its commits while it was behind.", cure)
+                waits.setdefault(plan.group, []).append((waited_s, client.name, plan.commit))
+        for group, of_members in waits.items():
+            waited_s, member, commit = max(of_members)
+            sentence = (
+                f"While group {group} was behind, {member} waited {waited_s:.1f} s for its commits, "
+                f'because of commit = "{commit}". {cure}'
+            )
+            brief = f"Group {group} waited for its commits while it was behind."
+            yield Explanation("delay", "offset-commits", (group,), sentence, brief, cure)
 
     def _describe_producer(self, client: LoadClient, plan: ProducerPlan) -> Iterator[Explanation]:
         backlogs = list(self._avoidable_backlogs(client, plan))
@@ -61,9 +63,10 @@ class ClientLimits:
                 f"During its backlog, {client.name} waited {waited_s:.1f} s for its commits, because of "
                 f"transaction_records = {plan.transaction_records}. {cure}"
             )
-            yield Explanation("delay", sentence, f"{client.name} waited for its commits during its backlog.", cure)
+            brief = f"{client.name} waited for its commits during its backlog."
+            yield Explanation("delay", "transaction-commits", (client.name,), sentence, brief, cure)
         waits = _waits_of(client, QUEUEING)
-        stalls = (stall for stall in self._row.stalls if stall.producer == client.name and QUEUEING in stall.cause)
+        stalls = (stall for stall in self._row.stalls if stall.producer == client.name and "full-queue" in stall.states)
         spans = [*backlogs, *((stall.from_s, stall.to_s) for stall in stalls)]
         if any(_decisive_wait_s(waits, [span]) for span in spans):
             waited_s = _waited_s(waits, [(0.0, self._row.seconds)])
@@ -71,7 +74,8 @@ class ClientLimits:
             extent = " to any partition" if len(set(plan.partitions)) > 1 else ""
             blocked = f"{client.name} could not send{extent}"
             full = f"its queue was full ({limits})"
-            yield Explanation("delay", f"{blocked} for {waited_s:.1f} s, because {full}.", f"{blocked} while {full}.")
+            text = f"{blocked} for {waited_s:.1f} s, because {full}."
+            yield Explanation("delay", "full-queue", (client.name, extent, limits), text, f"{blocked} while {full}.")
 
     def _avoidable_backlogs(self, client: LoadClient, plan: ProducerPlan) -> Iterator[_Span]:
         """Yield the backlogs of a producer during the load, in partitions that could have taken more records."""

@@ -12,6 +12,7 @@ from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.ledger import STALL_S, Ledger
 from minikafka.bench.run.load import LoadClient
 from minikafka.bench.run.obstacles import Obstacle, Rank, lasting
+from minikafka.bench.run.pause_states import StateKind, state_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.versions import ApiKey
 
@@ -34,18 +35,18 @@ def downtimes(client: LoadClient, history: FaultHistory) -> Iterator[Obstacle]:
     for each in history.faults:
         effect = each.effect
         if client.name in effect.stops:
-            state = "paused" if effect.is_frozen else "shutting down or stopped" if effect.is_orderly else "down"
-            yield lasting(f"{client.name} was {state}", each.span.at_s, each.ended_s)
+            kind: StateKind = "paused" if effect.is_frozen else "stopped" if effect.is_orderly else "down"
+            yield lasting(state_of(kind, client=client.name), each.span.at_s, each.ended_s)
     for failure in client.delays.exits:
-        yield lasting(f'{client.name} had exited with "{failure.error}"', failure.from_s, failure.to_s)
+        yield lasting(state_of("exited", client=client.name, error=failure.error), failure.from_s, failure.to_s)
 
 
 def failed_work(client: LoadClient, partition: TopicPartition, work: str) -> Iterator[Obstacle]:
     """Yield the times in which the library reported errors for the writes or polls of a client."""
     for failure in client.delays.failures:
         if failure.partition in (None, partition.partition):
-            text = f'the {work} of {client.name} failed with "{failure.error}"'
-            yield lasting(text, failure.from_s, failure.to_s, Rank.REPORTED)
+            state = state_of("failing", work=work, client=client.name, error=failure.error)
+            yield lasting(state, failure.from_s, failure.to_s, Rank.REPORTED)
 
 
 def own_steps(client: LoadClient, plan: ConsumerPlan, stall: Stall) -> Iterator[Obstacle]:
@@ -56,7 +57,9 @@ def own_steps(client: LoadClient, plan: ConsumerPlan, stall: Stall) -> Iterator[
             activity = (
                 "processing other records" if busy.activity == PROCESSING and spans_several_records else busy.activity
             )
-            yield lasting(f"{client.name} was {activity}", busy.from_s, busy.to_s, Rank.REPORTED)
+            yield lasting(
+                state_of("busy", client=client.name, activity=activity), busy.from_s, busy.to_s, Rank.REPORTED
+            )
 
 
 def full_queue(client: LoadClient, stall: Stall) -> Iterator[Obstacle]:
@@ -67,7 +70,8 @@ def full_queue(client: LoadClient, stall: Stall) -> Iterator[Obstacle]:
     waits = [busy for busy in client.delays.busy if busy.activity == QUEUEING and busy.share >= _UNBROKEN_SHARE]
     if any(wait.from_s - _SEND_DELAY_S <= stall.from_s < wait.to_s for wait in waits):
         for wait in waits:
-            yield lasting(f"{client.name} was {QUEUEING} ({wait.limit})", wait.from_s, wait.to_s, Rank.REMAINING)
+            state = state_of("full-queue", client=client.name, activity=QUEUEING, limit=wait.limit)
+            yield lasting(state, wait.from_s, wait.to_s, Rank.REMAINING)
 
 
 def held_fetch(
@@ -92,8 +96,8 @@ def held_fetch(
     if writes:
         totals = zip(writes, accumulate(size for _, size in writes), strict=True)
         enough_s = next((at_s for (at_s, _), total in totals if total >= least), math.inf)
-        text = f"the leader held the fetch of {client.name} back for fetch.min.bytes={least} (up to {name}={wait_ms})"
-        yield lasting(text, writes[0][0], min(enough_s, writes[0][0] + wait_ms / 1000), Rank.INJECTED)
+        state = state_of("held-fetch", client=client.name, least=least, name=name, wait_ms=wait_ms)
+        yield lasting(state, writes[0][0], min(enough_s, writes[0][0] + wait_ms / 1000), Rank.INJECTED)
 
 
 def faults_of_requests(client: LoadClient, partition: TopicPartition, history: FaultHistory) -> Iterator[Obstacle]:
@@ -111,8 +115,8 @@ def faults_of_requests(client: LoadClient, partition: TopicPartition, history: F
         is_own_group = rule.group in (None, getattr(plan, "group", None))
         is_own_target = rule.client_id in (None, client.name) and rule.partition in (None, partition.partition)
         if is_own_api and is_own_topic and is_own_group and is_own_target:
-            text = f"{client.name} had to repeat requests after {each.text}"
-            yield from (lasting(text, at_s - _TICK_S, at_s + _RETRY_S, Rank.INJECTED) for at_s in each.hits_s)
+            state = state_of("repeating", client=client.name, fault=each.text)
+            yield from (lasting(state, at_s - _TICK_S, at_s + _RETRY_S, Rank.INJECTED) for at_s in each.hits_s)
 
 
 def quotas(client: LoadClient, experiment: Experiment, history: FaultHistory, from_s: float) -> Iterator[Obstacle]:
@@ -131,11 +135,11 @@ def quotas(client: LoadClient, experiment: Experiment, history: FaultHistory, fr
             load = sum(_bytes_per_s(writer) for writer in writers if writer.topic == plan.topic)
             has_backlog = isinstance(plan, ConsumerPlan) and experiment.topics[plan.topic].records
             if quota is not None and (quota < load or has_backlog or plan.command):
-                text = f"{client.name} was throttled by its quota of {name}={quota:g}"
-                yield lasting(text, each.span.at_s, None, Rank.REPORTED)
+                state = state_of("throttled", client=client.name, name=name, quota=quota)
+                yield lasting(state, each.span.at_s, None, Rank.REPORTED)
             elif (share := limits.request_percentage) is not None:
-                text = f"{client.name} was throttled by its quota of request_percentage={share:g}"
-                yield lasting(text, each.span.at_s, None, Rank.REMAINING)
+                state = state_of("throttled", client=client.name, name="request_percentage", quota=share)
+                yield lasting(state, each.span.at_s, None, Rank.REMAINING)
 
 
 def load_bytes(experiment: Experiment, topic: str, until_s: float) -> float:

@@ -4,7 +4,6 @@ The count comes from the cluster's own list (design note 0040). The records of t
 are left out of it, because the ledger judges those without trusting the brokers.
 """
 
-import re
 from collections.abc import Collection
 from typing import NamedTuple
 
@@ -139,5 +138,5 @@ def _cause_of(loss: Loss, records: int) -> OutcomeCause:
     reason = LOSSES.get(kind, event.cause())
     evidence = f"In {loss.partition}, {event.cause()}." if kind in LOSSES else ""
     cure = f"Set {event.setting}." if event.setting else ""
-    settings = dict(re.findall(r"([\w.]+)=(\w+)", event.setting or ""))
+    settings = dict(loss.batches[0].cause.configs)
     return OutcomeCause("lost", kind, reason, evidence, cure, settings, records=records)

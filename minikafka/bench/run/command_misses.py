@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from minikafka.advice.cure import Setting
 from minikafka.bench.experiment import Experiment
-from minikafka.bench.results import ExperimentRow, OutcomeCause
+from minikafka.bench.results import ExperimentRow, OutcomeCause, note
 from minikafka.bench.run.causes import SKIPS
 from minikafka.bench.run.cure_sentences import spell_for_any_command, write_cures
 from minikafka.cluster.brokers import Brokers
@@ -35,7 +35,8 @@ def add_misses_of_commands(row: ExperimentRow, experiment: Experiment, brokers: 
                 OutcomeCause("skipped", missed.reason, missed.cause, "", cure, group=name, records=_count([missed]))
             )
         if uncertainty := misses.describe_uncertainty():
-            row.notes.append(f"Some records of group {name} are unknown: {uncertainty}.")
+            text = f"Some records of group {name} are unknown: {uncertainty}."
+            row.explanations.append(note("unknown-misses", name, text=text))
 
 
 def _count(ranges: Iterable[MissedRange]) -> int:

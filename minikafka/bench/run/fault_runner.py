@@ -22,7 +22,7 @@ from minikafka.bench.fault_kinds import (
     repair_action_for_fault,
     targets_client,
 )
-from minikafka.bench.results import Explanation, FaultSpan, measured_note
+from minikafka.bench.results import Explanation, FaultSpan, note
 from minikafka.bench.run.admin_requests import apply_by_protocol, is_applied_by_protocol
 from minikafka.bench.run.broker_choice import resolve_endpoints
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
@@ -411,9 +411,9 @@ class FaultRunner:
         }
         limit_s = TIMEOUT_S if seconds is None else seconds
         if not await self._wait_until(conditions[until], limit_s) and seconds is None:
-            text = f"{injection.span.do} at {injection.span.at_s:.1f} s"
-            note = f'After {text}, "{until}" did not happen within {limit_s:g} s.'
-            self.notes.append(measured_note(note, f"{injection.span.do} until {until}"))
+            span = injection.span
+            text = f'After {span.do} at {span.at_s:.1f} s, "{until}" did not happen within {limit_s:g} s.'
+            self.notes.append(note("missed-condition", span.do, until, text=text))
 
     async def _wait_until(self, condition: Callable[[], bool], timeout_s: float) -> bool:
         deadline_s = self._monitor.now_s() + timeout_s

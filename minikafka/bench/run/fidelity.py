@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from minikafka.bench.clients.client_configs import is_transactional
 from minikafka.bench.experiment import ClusterPlan, Experiment
-from minikafka.bench.results import ExperimentRow, FaultSpan
+from minikafka.bench.results import ExperimentRow, Explanation, FaultSpan, note
 from minikafka.bench.run.connectivity import InjectedFault
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.cluster.timing.fast_defaults import configs_needed_by, faster_timing_defaults
@@ -42,7 +42,7 @@ def rules_of(plan: ClusterPlan) -> ReleaseRules:
     return NEWEST_RULES if plan.bootstrap_servers else parsed_broker_config(plan).rules
 
 
-def describe_differences(experiment: Experiment, row: ExperimentRow, history: FaultHistory) -> list[str]:
+def describe_differences(experiment: Experiment, row: ExperimentRow, history: FaultHistory) -> list[Explanation]:
     """Return a note for each known difference from Apache Kafka that a run has met."""
     plan = experiment.cluster
     if plan.bootstrap_servers is not None:
@@ -51,7 +51,9 @@ def describe_differences(experiment: Experiment, row: ExperimentRow, history: Fa
     met = dict(_differences_of_settings(experiment, config))
     met.update(_differences_of_steps(experiment, config, history))
     met.update(_differences_of_faults(row, history))
-    return [f"Apache Kafka can differ here ({name}): {how}." for name, how in met.items()]
+    return [
+        note("difference", name, text=f"Apache Kafka can differ here ({name}): {how}.") for name, how in met.items()
+    ]
 
 
 def _differences_of_settings(experiment: Experiment, config: BrokerConfig) -> _Differences:

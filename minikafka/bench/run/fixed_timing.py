@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow, RoleChange
+from minikafka.bench.results import ExperimentRow, Explanation, RoleChange, note
 from minikafka.bench.run.connectivity import InjectedFault
 from minikafka.bench.run.phases import HEARTBEAT_INTERVAL, REPLICA_LAG_TIME, Phases, broker_period_s
 from minikafka.core.base.words import format_list
@@ -42,7 +42,7 @@ def describe_fixed_timing(
     faults: Sequence[InjectedFault],
     clients: Mapping[str, ClientPlan],
     broker_configs: Mapping[str, str],
-) -> Iterator[str]:
+) -> Iterator[Explanation]:
     """Yield a note if the cost of a fault depends on its moment, and the file does not vary that moment.
 
     Args:
@@ -58,7 +58,7 @@ def describe_fixed_timing(
     else:
         advice = "To vary it, give the fault a range such as after = [10, 15], and use at least 5 runs."
     verb = "depend" if any(period.is_known for period in fixed) else "may depend"
-    yield f"The figures {verb} on the fault's exact moment between {events}. {advice}"
+    yield note("fixed-timing", text=f"The figures {verb} on the fault's exact moment between {events}. {advice}")
 
 
 def _is_varied(period: _Period, experiment: Experiment, faults: Sequence[InjectedFault]) -> bool:

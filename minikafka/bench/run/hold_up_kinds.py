@@ -2,6 +2,7 @@
 
 from typing import Literal, NamedTuple, override
 
+from minikafka.bench.run.pause_states import State
 from minikafka.core.base.ids import TopicPartition
 
 type Role = Literal["leader", "transaction-leader", "result-leader", "group-coordinator", "transaction-coordinator"]
@@ -57,6 +58,15 @@ _CLAUSES = frozendict[HoldUpKind, str](
         "not-switched": _NOT_SWITCHED + "{faults}",
     }
 )
+_OF_ALL_CLIENTS = (
+    "unavailable",
+    "stale-fetches",
+    "stale-writes",
+    "stale-requests",
+    "slow-follower",
+    "recovering-follower",
+)
+_OF_ANY_BROKER = ("dead-connection", "reconnecting")
 
 
 class HoldUp(NamedTuple):
@@ -73,12 +83,20 @@ class HoldUp(NamedTuple):
     partition: TopicPartition
     role: Role
     broker: int
-    causes: tuple[str, ...]
+    causes: tuple[str | State, ...]
     other: int = -1
+
+    @property
+    def about(self) -> tuple[object, ...]:
+        """What tells the state from others of its kind. A client's own partition does not."""
+        partition = None if self.role == "leader" else self.partition
+        client = None if self.kind in _OF_ALL_CLIENTS else self.client
+        broker = None if self.kind in _OF_ANY_BROKER else self.broker
+        return self.role, partition, client, broker, self.other, *self.causes
 
     @override
     def __str__(self) -> str:
         role, where = (words.format(partition=self.partition) for words in _ROLES[self.role])
-        causes = "; ".join(self.causes)
+        causes = "; ".join(map(str, self.causes))
         fields = {"role": role, "where": where, "causes": causes, "faults": causes and f" ({causes})"}
         return _CLAUSES[self.kind].format(client=self.client, broker=self.broker, other=self.other, **fields)

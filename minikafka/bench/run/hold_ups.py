@@ -8,6 +8,7 @@ from typing import NamedTuple
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.connectivity import Connectivity, InjectedFault
 from minikafka.bench.run.hold_up_kinds import HoldUp, HoldUpKind, Role
+from minikafka.bench.run.pause_states import State
 from minikafka.core.base.ids import TopicPartition
 
 _ROUND_TRIPS_MAX = 12
@@ -40,7 +41,7 @@ class Route(NamedTuple):
     idle_s: float = 0.0
     load_bytes: float = 0.0
 
-    def held_up(self, kind: HoldUpKind, broker: int = -1, *causes: str) -> HoldUp:
+    def held_up(self, kind: HoldUpKind, broker: int = -1, *causes: str | State) -> HoldUp:
         """Return a state of this route."""
         return HoldUp(kind, self.client, self.partition, self.role, broker, causes)
 

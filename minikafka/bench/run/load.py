@@ -28,7 +28,7 @@ from minikafka.bench.clients.events import (
 from minikafka.bench.clients.handles import BenchProcess, ClientHandle, LibraryProcess, SimulatedClient
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, Experiment, ExperimentFailed, ProducerPlan
 from minikafka.bench.fault_kinds import targets_client
-from minikafka.bench.results import Explanation, measured_note
+from minikafka.bench.results import Explanation, note
 from minikafka.bench.run.client_delays import ClientDelays
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster
@@ -94,7 +94,7 @@ class Load:
         self._environment = environment
         self._monitor = monitor
         self._ledger = ledger
-        self.notes: dict[str, Explanation] = {}
+        self.notes: dict[str | Explanation, Explanation] = {}
         self.end_s = experiment.seconds or math.inf
         self._has_begun = False
         self._fatal: str | None = None
@@ -161,7 +161,9 @@ class Load:
                 text = f"{client.name} ended with {failure}"
                 if not plan.command:
                     raise ExperimentFailed(text)
-                self.notes.setdefault(client.name, measured_note(f"At {now_s:.1f} s, {text}.", text))
+                self.notes.setdefault(
+                    client.name, note("exit", client.name, failure, text=f"At {now_s:.1f} s, {text}.")
+                )
         if self._fatal is not None:
             raise ExperimentFailed(self._fatal)
 
@@ -316,8 +318,9 @@ class Load:
                 self._fatal = f"{client.name} cannot start: {failure.text}"
         text = f"{client.name} {'ended with' if failure.is_fatal else 'reported'}: {failure.text}"
         if len(self.notes) < _NOTES_MAX or client.name not in self.notes:
-            note = measured_note(text, f"{client.name} {error_kind(failure.text)}")
-            self.notes.setdefault(text if self.notes.get(client.name, note) != note else client.name, note)
+            error = note("client-error", client.name, error_kind(failure.text), text=text)
+            if self.notes.setdefault(client.name, error) != error:
+                self.notes[error] = error
 
     def _on_consumer_event(self, client: LoadClient, plan: ConsumerPlan, event: ClientEvent) -> None:
         account = self._ledger.groups[plan.group]
@@ -331,7 +334,7 @@ class Load:
         elif isinstance(event, Overdue):
             account.owners.overdue.add(client.name)
             text = f"A batch of {client.name} took longer than max.poll.interval.ms."
-            self.notes.setdefault(f"overdue {plan.group}", measured_note(text, f"slow {plan.group}"))
+            self.notes.setdefault(f"overdue {plan.group}", note("overdue", plan.group, text=text))
         elif isinstance(event, Rewound):
             account.owners.release_partitions(client.name, "rewind", now_s)
         elif isinstance(event, ClientReady | Revoked):

@@ -10,7 +10,7 @@ import math
 from collections.abc import Collection, Iterator, Sequence
 
 from minikafka.bench.experiment import Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow, FaultSpan, Latency
+from minikafka.bench.results import ExperimentRow, Explanation, FaultSpan, Latency, note
 from minikafka.bench.run.backlogs import SIMILAR, find_backlogs, is_lag_growing
 from minikafka.bench.run.ledger import STALL_S, LastPauses, Ledger
 from minikafka.core.base.words import format_list
@@ -182,7 +182,7 @@ class LowerBounds:
         if self._last_fault_s is not None and (row.recovered_s or 0.0) > self._end_s:
             yield "recovered_s"
 
-    def describe(self) -> Iterator[str]:
+    def describe(self) -> Iterator[Explanation]:
         """Yield a note that says why figures are lower bounds, and how to measure them in full."""
         unfinished = self.behind | self.paused
         producers = [plan.name for index, plan in enumerate(self._experiment.producers) if index in unfinished]
@@ -194,7 +194,8 @@ class LowerBounds:
         cure = "To measure them in full, raise the file's seconds, or let the faults end earlier."
         if self._last_fault_s is None and not self.paused:
             cure = "If they grow with the file's seconds, the load is too high: lower its rate, or add capacity."
-        yield (
+        text = (
             f"The load ended while {format_list(clients)} {'was' if len(clients) == 1 else 'were'} still waiting or "
             f"behind{repair}. So {'its' if len(clients) == 1 else 'their'} {figures} are lower bounds. {cure}"
         )
+        yield note("lower-bounds", *clients, text=text)

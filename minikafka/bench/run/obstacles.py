@@ -6,6 +6,7 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from minikafka.bench.run.hold_up_kinds import HoldUp
+from minikafka.bench.run.pause_states import State
 from minikafka.core.base.ids import TopicPartition
 
 
@@ -22,20 +23,20 @@ class Obstacle(NamedTuple):
     """A state that may hold during some time.
 
     Attributes:
-        describe: returns the state at a time, or a clause for it; None if the state did not hold then.
-        partition: the partition whose changes can change that clause.
+        describe: returns the state at a time; None if it did not hold then.
+        partition: the partition whose changes can change that state.
     """
 
-    describe: Callable[[float], HoldUp | str | None]
+    describe: Callable[[float], HoldUp | State | None]
     rank: Rank = Rank.BLOCKS
     from_s: float = 0.0
     to_s: float = math.inf
     partition: TopicPartition | None = None
 
 
-def lasting(text: str, from_s: float, to_s: float | None, rank: Rank = Rank.BLOCKS) -> Obstacle:
+def lasting(state: State, from_s: float, to_s: float | None, rank: Rank = Rank.BLOCKS) -> Obstacle:
     """Return a state that held throughout a time; None means that it did not end."""
-    return Obstacle(lambda _: text, rank, from_s, math.inf if to_s is None else to_s)
+    return Obstacle(lambda _: state, rank, from_s, math.inf if to_s is None else to_s)
 
 
 def during(from_s: float, to_s: float, obstacles: Iterable[Obstacle]) -> list[Obstacle]:

@@ -35,15 +35,12 @@ from minikafka.bench.run.hold_ups import Route, RouteStates
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import LoadClient
 from minikafka.bench.run.obstacles import Obstacle, Rank, during, lasting
+from minikafka.bench.run.pause_states import State, StateKind, state_of
 from minikafka.core.base.ids import TopicPartition
 
-_IDLE = {
-    "killed": "its member had been killed, and no other member had the partition yet",
-    "uncommitted": "its member had shut down, and no other member had the partition yet",
-    "silent": "its member was paused",
-    "rewind": "its member joined the group again after a failed write",
-}
-_REBALANCING = "the group was rebalancing"
+_IDLE = frozendict[str, StateKind](
+    killed="member-killed", uncommitted="member-stopped", silent="member-paused", rewind="member-rejoining"
+)
 _UNEXPLAINED = "the cause is unknown"
 _PHASE_SHARE_MIN = 0.1
 _PHASE_MIN_S = 1.0
@@ -60,11 +57,13 @@ class PauseCause(NamedTuple):
         text: a sentence for each state, in the order of time.
         observed: the same without the admissions that a cause is unknown, which the results make only once.
         explanations: the longest known state in brief, and the admission if one is due.
+        states: the kinds of the states.
     """
 
     text: str
     observed: str
     explanations: list[Explanation]
+    states: Sequence[str]
 
 
 class PauseCauses:
@@ -95,12 +94,14 @@ class PauseCauses:
         obstacles = sorted(during(stall.from_s, stall.to_s, candidates), key=lambda obstacle: obstacle.rank)
         phases: dict[_Phase, float] = defaultdict(float)
         times = self._state_change_times(stall, obstacles)
-        texts: list[HoldUp | str | None] = [None] * (len(times) - 1)
+        states: list[HoldUp | State | None] = [None] * (len(times) - 1)
         for obstacle in obstacles:
             for index in range(bisect_left(times, obstacle.from_s), bisect_left(times, obstacle.to_s)):
-                texts[index] = texts[index] or obstacle.describe(times[index])
-        for text, (from_s, to_s) in zip(texts, pairwise(times), strict=True):
-            phases[_Phase(str(text)) if text else _Phase(faults=self._faults_in_effect(from_s))] += to_s - from_s
+                states[index] = states[index] or obstacle.describe(times[index])
+        first_phases: dict[tuple[object, ...], _Phase] = {}
+        for state, (from_s, to_s) in zip(states, pairwise(times), strict=True):
+            phase = _Phase(state, () if state else self._faults_in_effect(from_s))
+            phases[first_phases.setdefault(phase.subject, phase)] += to_s - from_s
         least_s = min(_PHASE_SHARE_MIN * (stall.to_s - stall.from_s), _PHASE_MIN_S)
         return _describe_phases(stall, {phase: length_s for phase, length_s in phases.items() if length_s >= least_s})
 
@@ -112,38 +113,51 @@ class PauseCauses:
         within = (time for time in times if stall.from_s < time < stall.to_s)
         return sorted({stall.from_s, stall.to_s, *within})
 
-    def _faults_in_effect(self, at_s: float) -> str:
-        return "; ".join(fault.text for fault in self.availability.history.active_at(at_s) if fault.span.lasts)
+    def _faults_in_effect(self, at_s: float) -> tuple[str, ...]:
+        return tuple(fault.text for fault in self.availability.history.active_at(at_s) if fault.span.lasts)
 
 
 class _Phase(NamedTuple):
     """A part of a pause: its state, or else the faults that were in effect, if any."""
 
-    state: str = ""
-    faults: str = ""
+    state: HoldUp | State | None
+    faults: tuple[str, ...] = ()
+
+    @property
+    def subject(self) -> tuple[object, ...]:
+        """What the parts of a pause that count as one have in common."""
+        return self.faults if self.state is None else (self.state.kind, *self.state.about)
+
+    @property
+    def observation(self) -> str:
+        """A clause that does not call the cause unknown."""
+        return str(self.state or f"the run saw only the faults in effect ({'; '.join(self.faults)})")
 
     @override
     def __str__(self) -> str:
-        return self.state or (f"{_UNEXPLAINED} (faults in effect: {self.faults})" if self.faults else _UNEXPLAINED)
+        if self.state is not None:
+            return str(self.state)
+        return f"{_UNEXPLAINED} (faults in effect: {'; '.join(self.faults)})" if self.faults else _UNEXPLAINED
 
 
 def _describe_phases(stall: Stall, phases: Mapping[_Phase, float]) -> PauseCause:
     observed = " ".join(
-        f"For {length_s:.1f} s, {phase.state or f'the run saw only the faults in effect ({phase.faults})'}."
-        for phase, length_s in phases.items()
-        if any(phase)
+        f"For {length_s:.1f} s, {phase.observation}." for phase, length_s in phases.items() if any(phase)
     )
     explanations = []
-    if known := {phase.state: length_s for phase, length_s in phases.items() if phase.state}:
+    group = stall.group or ""
+    if known := {phase: length_s for phase, length_s in phases.items() if phase.state}:
         longest = max(known, key=known.__getitem__)
         paused = "Writes paused" if stall.group is None else f"Group {stall.group} paused"
         extent = "mainly" if known[longest] > (stall.to_s - stall.from_s) / 2 else "partly"
-        explanations.append(Explanation("delay", observed, f"{paused}, {extent} while {longest}."))
+        about = (group, extent, *map(repr, longest.subject))
+        explanations.append(Explanation("delay", "pause", about, observed, f"{paused}, {extent} while {longest}."))
     if not known or len(known) < len(phases):
-        subject = "the pauses of writes" if stall.group is None else f"the pauses of group {stall.group}"
-        explanations.append(Explanation("unexplained", subject, subject))
+        pauses = "the pauses of writes" if stall.group is None else f"the pauses of group {stall.group}"
+        explanations.append(Explanation("unexplained", "unexplained-pause", (group,), pauses))
     text = " ".join(f"For {length_s:.1f} s, {phase}." for phase, length_s in phases.items())
-    return PauseCause(text if observed else "Its cause is unknown.", observed, explanations)
+    kinds = [phase.state.kind for phase in phases if phase.state is not None]
+    return PauseCause(text if observed else "Its cause is unknown.", observed, explanations, kinds)
 
 
 class _Pause:
@@ -181,7 +195,7 @@ class _Pause:
             yield Obstacle(
                 partial(self._describe_backlog_behind_slow_link, route), Rank.INJECTED, backlog.from_s, backlog.to_s
             )
-            yield lasting(f"records waited in a backlog of {client.name}", backlog.from_s, backlog.to_s, Rank.REPORTED)
+            yield lasting(state_of("backlog", client=client.name), backlog.from_s, backlog.to_s, Rank.REPORTED)
         yield from self._on_route(route)
         if is_transactional(plan):
             for index, other in self._run.ledger.streams:
@@ -192,20 +206,20 @@ class _Pause:
         yield from full_queue(client, self._stall)
         yield from self._batching(client.name, plan)
 
-    def _describe_backlog_behind_slow_link(self, route: Route, at_s: float) -> str | None:
+    def _describe_backlog_behind_slow_link(self, route: Route, at_s: float) -> State | None:
         for *_, fault in self._states.slow_links(route, at_s):
-            return f"records waited in a backlog of {route.client} behind a slow link ({fault.text})"
+            return State("backlog-behind-link", frozendict(client=route.client), (fault.text,))
         return None
 
     def _batching(self, name: str, plan: ProducerPlan) -> Iterator[Obstacle]:
         """Yield the time for which a producer holds a record back on purpose."""
         from_s = self._stall.from_s
         if plan.transaction_records:
-            text = f"{name} was filling its transaction of {plan.transaction_records} records"
-            yield lasting(text, from_s, from_s + plan.transaction_records / plan.rate, Rank.REMAINING)
+            state = state_of("filling-transaction", client=name, records=plan.transaction_records)
+            yield lasting(state, from_s, from_s + plan.transaction_records / plan.rate, Rank.REMAINING)
         elif linger_ms := client_setting_value(plan, "linger.ms"):
-            text = f"{name} held its batch back for linger.ms={linger_ms}"
-            yield lasting(text, from_s, from_s + float(linger_ms) / 1000, Rank.REMAINING)
+            state = state_of("lingering", client=name, linger_ms=linger_ms)
+            yield lasting(state, from_s, from_s + float(linger_ms) / 1000, Rank.REMAINING)
 
     def obstacles_to_reads(self, write_stalls: Sequence[Stall]) -> Iterator[Obstacle]:
         """Yield what can stop a group."""
@@ -225,7 +239,7 @@ class _Pause:
             written_s = self._run.ledger.groups[group].stalls.written_s(self._stall)
             for pause in write_stalls:
                 if pause.partition == str(partition) and pause.from_s < written_s:
-                    yield lasting("writes paused, too", pause.from_s, min(pause.to_s, written_s))
+                    yield lasting(State("writes-paused"), pause.from_s, min(pause.to_s, written_s))
         of_members = {
             name: during(self._stall.from_s, self._stall.to_s, self._obstacles_to_member(client, plan))
             for name, (client, plan) in members.items()
@@ -242,18 +256,18 @@ class _Pause:
         coordinator = [obstacle for obstacle in self._coordinator(key, None) if obstacle.rank == Rank.BLOCKS]
         yield from during(0.0, first_assigned_s, coordinator)
         if any(not plan.command for _, plan in members.values()):
-            yield lasting("no member had got the partition yet", 0.0, first_assigned_s, Rank.REMAINING)
+            yield lasting(State("unassigned"), 0.0, first_assigned_s, Rank.REMAINING)
         for idle, from_s, to_s, why in self._run.ledger.groups[group].owners.idle_spans:
             if idle == self._partition:
                 yield from during(from_s, to_s, coordinator)
                 if why not in _IDLE:
                     yield Obstacle(partial(self._describe_absent_member, key, members), Rank.BLOCKS, from_s, to_s)
-                text = _IDLE.get(why, _REBALANCING)
+                kind = _IDLE.get(why, "rebalancing")
                 if why == "killed" and any(to_s - from_s >= _session_min_s(plan) for _, plan in members.values()):
-                    text += " (the coordinator waits for session.timeout.ms)"
-                yield lasting(text, from_s, to_s)
+                    kind = "member-session"
+                yield lasting(State(kind), from_s, to_s)
 
-    def _describe_absent_member(self, key: CoordinatorKey, members: Mapping[str, object], at_s: float) -> str | None:
+    def _describe_absent_member(self, key: CoordinatorKey, members: Mapping[str, object], at_s: float) -> State | None:
         """Return the fault of a member that a rebalance waits for, because it still has partitions."""
         if (partition := self._run.coordinators.get(key)) is None:
             return None
@@ -263,7 +277,7 @@ class _Pause:
         for name in members:
             fault = None if coordinator is None else links.fault_separating(name, coordinator)
             if name in owners and fault is not None and not fault.effect.is_orderly:
-                return f"{_REBALANCING}, and {name} could not take part ({fault.text})"
+                return State("member-absent", frozendict(client=name), (fault.text,))
         return None
 
     def _obstacles_to_member(self, client: LoadClient, plan: ConsumerPlan) -> Iterator[Obstacle]:
@@ -297,7 +311,7 @@ class _Pause:
         yield from quotas(client, self._run.experiment, self._history, self._stall.from_s)
         yield from failed_work(client, self._partition, work)
         for from_s, to_s in client.delays.starts:
-            yield lasting(f"{client.name} was starting", from_s, to_s, Rank.REMAINING)
+            yield lasting(state_of("starting", client=client.name), from_s, to_s, Rank.REMAINING)
 
     def _on_route(self, route: Route) -> Iterator[Obstacle]:
         states = self._states
@@ -324,13 +338,13 @@ class _Pause:
         for client, plan in self._producers:
             if not plan.transaction_records:
                 continue
-            text = f"a transaction of {client.name} was unfinished, which read_committed waits for"
+            state = state_of("open-transaction", client=client.name)
             acked = sum(len(stream.acked) for key, stream in ledger.streams.items() if key[0] == client.index)
             if acked < len(ledger.sent[client.index]):
-                yield from (lasting(text, down.from_s, down.to_s) for down in downtimes(client, self._history))
+                yield from (lasting(state, down.from_s, down.to_s) for down in downtimes(client, self._history))
             for pause in write_stalls:
                 if (pause.producer, pause.partition) == (client.name, self._stall.partition):
-                    yield lasting(text, pause.from_s, pause.to_s, Rank.REMAINING)
+                    yield lasting(state, pause.from_s, pause.to_s, Rank.REMAINING)
 
 
 def _session_min_s(plan: ConsumerPlan) -> float:

@@ -16,6 +16,21 @@ from minikafka.core.base.ids import TopicPartition
 
 _LAG_S = 0.15
 """The latency that the built-in `failover` adds for the same reason."""
+_RISKS = {
+    "risk-of-loss": (
+        "acks={acks} put the records of {client} at risk",
+        "a record is lost if the new leader has not copied it yet",
+    ),
+    "risk-of-duplicates": (
+        "Without enable.idempotence, {client} risked duplicates",
+        "a stored record is sent again if its response is missing",
+    ),
+    "risk-to-results": (
+        "acks={acks} put the results of {client} at risk",
+        "a result is lost if the new leader has not copied it yet",
+    ),
+}
+"""The words for each risk, and for the harm that did not happen."""
 
 
 class _Exposure(NamedTuple):
@@ -44,21 +59,18 @@ def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Obs
         partitions = [TopicPartition(plan.topic, number) for number in dict.fromkeys(plan.partitions)]
         failovers = _while_running(plan, row, _leader_changes(partitions, observations))
         if failovers and acks != -1 and not figures.lost:
-            risk = f"acks={acks} put the records of {plan.name} at risk"
-            yield _describe(risk, "a record is lost if the new leader has not copied it yet", failovers, cluster)
+            yield _describe("risk-of-loss", plan.name, acks, failovers, cluster)
         # Only a write that waits for replication can reach the next leader before it is acknowledged.
         breaks = (failovers if acks == -1 else []) + _while_running(plan, row, _disconnects(plan, observations))
         if breaks and _can_duplicate(plan) and not figures.duplicated:
-            risk = f"Without enable.idempotence, {plan.name} risked duplicates"
-            yield _describe(risk, "a stored record is sent again if its response is missing", breaks, cluster)
+            yield _describe("risk-of-duplicates", plan.name, None, breaks, cluster)
     for group in experiment.consumers:
         has_acks_1 = group.client == "aiokafka" and not is_transactional(group)
         if group.writes_to and has_acks_1 and row.groups[group.group].results_missing == 0:
             count = experiment.topics[group.writes_to].partitions
             partitions = [TopicPartition(group.writes_to, number) for number in range(count)]
             if failovers := _while_running(group, row, _leader_changes(partitions, observations)):
-                risk = f"acks=1 put the results of {group.name} at risk"
-                yield _describe(risk, "a result is lost if the new leader has not copied it yet", failovers, cluster)
+                yield _describe("risk-to-results", group.name, 1, failovers, cluster)
 
 
 def _can_duplicate(plan: ProducerPlan) -> bool:
@@ -103,13 +115,19 @@ def _disconnects(plan: ProducerPlan, observations: Observations) -> Iterator[_Ex
                 break
 
 
-def _describe(risk: str, harm: str, exposures: list[_Exposure], cluster: ClusterPlan) -> Explanation:
+def _describe(
+    kind: str, client: str, acks: int | None, exposures: list[_Exposure], cluster: ClusterPlan
+) -> Explanation:
+    words, harm = _RISKS[kind]
+    risk = words.format(client=client, acks=acks)
     first = min(exposures)
     text = f"{risk} when {first.event} at {first.at_s:.1f} s: {harm}."
     if first.is_slow or cluster.bootstrap_servers is not None:
         text += " This run saw no such record, but one with a higher rate or another timing may."
-        return Explanation("note", text, f"{risk}, which a higher rate or another timing may show.", subject=risk)
+        brief = f"{risk}, which a higher rate or another timing may show."
+        return Explanation("note", kind, (client, str(acks), "missed"), text, brief)
     needs = "remove processes = true and add" if cluster.processes else "add"
     fault = f'{{ at = 0, do = "set_link", {first.link}, latency = {_LAG_S} }}'
     text += f" The links of this run are too fast to show that. For a realistic lag, {needs} the fault {fault}."
-    return Explanation("note", text, f"{risk}, but the links of this run are too fast to show that.", subject=risk)
+    brief = f"{risk}, but the links of this run are too fast to show that."
+    return Explanation("note", kind, (client, str(acks), "fast-links"), text, brief)

@@ -12,7 +12,7 @@ from typing import TypeAlias
 
 from minikafka.bench.clients.producing import FLUSH_S
 from minikafka.bench.experiment import Experiment, ExperimentFailed, ProducerPlan
-from minikafka.bench.results import ExperimentRow, Explanation
+from minikafka.bench.results import ExperimentRow, Explanation, note
 from minikafka.bench.run.admin_requests import create_topic, produce_initial_records
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.broker_choice import resolve_endpoints
@@ -144,9 +144,9 @@ class _ExperimentRun:
         self._unanswered: list[str] = []
         self._reader = LogReader(experiment, watch, ledger)
         self._command_losses = CommandLosses(experiment, cluster.brokers, watch, ledger)
-        self._notes: list[str] = []
+        self._notes: list[Explanation] = []
         self._broker_configs: dict[str, str] = {}
-        self._conditions: list[str | Explanation] = []
+        self._conditions: list[Explanation] = []
         self._late_s = self._cpu_s = 0.0
 
     async def execute(self) -> ExperimentRow:
@@ -213,9 +213,9 @@ class _ExperimentRun:
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
         row.unanswered_faults = self._unanswered
-        row.conditions = row.keep_explanations(self._conditions)
         plans = {name: client.plan for name, client in self._load.clients.items()}
-        notes: list[str | Explanation] = [
+        row.explanations += [
+            *self._conditions,
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
             *describe_measurement_limits(experiment, row, ledger, self._load.clients.values(), history),
@@ -227,7 +227,6 @@ class _ExperimentRun:
             *describe_differences(experiment, row, history),
             *describe_fixed_timing(experiment, row, history.faults, plans, self._broker_configs),
         ]
-        row.notes = row.keep_explanations(notes)
         self._explain(row, states, observations)
         return row
 
@@ -241,10 +240,10 @@ class _ExperimentRun:
         longest: dict[str | None, PauseCause] = {}
         for stall in sorted(row.stalls, key=lambda stall: stall.from_s - stall.to_s):
             cause = pauses.explain_stall(stall, writes)
-            stall.cause, stall.observed = cause.text, cause.observed
+            stall.cause, stall.observed, stall.states = cause.text, cause.observed, list(cause.states)
             longest.setdefault(stall.group, cause)
         for group in (group for group in (None, *row.groups) if group in longest):
-            row.keep_explanations(longest[group].explanations)
+            row.explanations += longest[group].explanations
         losses = self._command_losses
         copies = CommandDuplicates(
             experiment, self._cluster.brokers, losses, self._faults.history, self._built_in_ids()
@@ -311,7 +310,8 @@ class _ExperimentRun:
             if per_s * (experiment.seconds or 0) > KEPT_BYTES_MAX and not self._has_retention_config(name):
                 kept = max(KEPT_BYTES_MAX, int(per_s * _KEPT_S)) // topic.partitions
                 topic.config |= {"retention.bytes": kept, "segment.bytes": max(kept // 8, 1 << 20)}
-                self._notes.append(f"To bound the memory, {name} had retention.bytes={kept}.")
+                text = f"To bound the memory, {name} had retention.bytes={kept}."
+                self._notes.append(note("bounded-memory", name, text=text))
 
     def _has_retention_config(self, topic: str) -> bool:
         names = [*self._experiment.topics[topic].config, *self._experiment.cluster.config]

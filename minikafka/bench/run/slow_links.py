@@ -10,6 +10,8 @@ from minikafka.bench.run.hold_ups import Route, RouteStates
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.words import format_list
 
+_REQUESTS = {"slow-writes": "The writes of", "slow-reads": "The reads of group"}
+
 
 def describe_slow_links(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, availability: Availability
@@ -32,7 +34,7 @@ def describe_slow_links(
             texts = [*slow_links_on(route, plan.start, plan.stop or row.seconds) for route in routes]
             if texts:
                 has_paused = any(stall.producer == plan.name for stall in row.stalls)
-                yield _describe(f"The writes of {plan.name}", texts, has_paused=has_paused)
+                yield _describe("slow-writes", plan.name, texts, has_paused=has_paused)
     for name, account in ledger.groups.items():
         texts = [
             *slow_links_on(Route(tenure.member, partition), tenure.from_s, tenure.to_s)
@@ -41,11 +43,11 @@ def describe_slow_links(
         ]
         if texts:
             has_paused = any(stall.group == name for stall in row.stalls)
-            yield _describe(f"The reads of group {name}", texts, has_paused=has_paused)
+            yield _describe("slow-reads", name, texts, has_paused=has_paused)
 
 
-def _describe(requests: str, faults: list[str], *, has_paused: bool) -> str | Explanation:
+def _describe(kind: str, name: str, faults: list[str], *, has_paused: bool) -> str | Explanation:
     """If the client has paused, the short form gives only the cause of the pause, which may be this link."""
-    waited = f"{requests} waited for a slow link"
+    waited = f"{_REQUESTS[kind]} {name} waited for a slow link"
     text = f"{waited}: {format_list(dict.fromkeys(faults))}."
-    return text if has_paused else Explanation("delay", text, f"{waited}.")
+    return text if has_paused else Explanation("delay", kind, (name,), text, f"{waited}.")

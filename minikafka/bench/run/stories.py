@@ -3,7 +3,7 @@
 import math
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from itertools import chain, pairwise
 from typing import Literal, NamedTuple
 
@@ -20,7 +20,8 @@ from minikafka.bench.results import (
     RoleChange,
     RowStory,
     WriteFigures,
-    measured_note,
+    condition,
+    note,
 )
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations, without_contained_cures
@@ -46,6 +47,7 @@ _KAFKA_TIMEOUTS_MS = {
 }
 """The defaults that decide how long a failover takes."""
 _COUNTED = {"lost": "lost records", "duplicated": "duplicates", "reordered": "records out of order"}
+_LIMITS = {"busy-brokers": "The brokers were", "stalled-machine": "The machine was"}
 _NEVER = 2**63 - 1
 _STEPS_MAX = 12
 _AROUND_S = 1.0
@@ -98,8 +100,7 @@ def add_explanations(
     for move in (each.span for each in observations.history.faults if each.effect.reassigns):
         took = "had not finished at the end of the load"
         took = took if move.ended_s is None else f"took {move.ended_s - move.at_s:.1f} s"
-        text = f"{_capitalize_and_add_period(move.text)} The move {took}."
-        parts.append(Explanation("delay", text, text))
+        parts.append(Explanation("delay", "move", (), f"As planned, {move.text}. The move {took}."))
     row.extend_sentence(parts)
 
 
@@ -113,10 +114,10 @@ def _merge_equal_causes(causes: Iterable[OutcomeCause]) -> list[OutcomeCause]:
 
 def _first_loss_per_cause(ledger: Ledger, states: RecordStates, observations: Observations) -> list[_Loss]:
     """Return the first lost record of each cause, beginning with a loss that Kafka rules out."""
-    first_losses: dict[tuple[str, str], _Loss] = {}
+    first_losses: dict[Hashable, _Loss] = {}
     for key, own in states.writes.items():
         for loss in _losses_of_stream(key, own["lost"], ledger, observations):
-            first = first_losses.setdefault((loss.cause.kind, loss.cause.cure), loss)
+            first = first_losses.setdefault(loss.cause.finding, loss)
             if first is not loss:
                 first.cause.records += loss.cause.records
     return sorted(first_losses.values(), key=lambda loss: loss.cause.kind != "ruled out")
@@ -184,9 +185,8 @@ def _describe_longest_pause(row: ExperimentRow, stalls: StallList, group: str | 
     count = sum(length_s >= stalls.longest_s / 2 for length_s in stalls.by_partition.values())
     extent = f" {count} of {partitions} partitions paused for at least half as long."
     at_least = _at_least(row, "longest_pause_s" if group is None else f"groups.{group}.longest_pause_s")
-    return (
-        f"paused for {at_least}{stalls.longest_s:.1f} s.{extent if partitions > 1 else ''} {longest.observed}".rstrip()
-    )
+    cause = longest.observed and f" {longest.observed}"
+    return f"paused for {at_least}{stalls.longest_s:.1f} s.{extent if partitions > 1 else ''}{cause}"
 
 
 def _describe_latency(figures: WriteFigures, at_least: str) -> str:
@@ -203,8 +203,8 @@ def _format_count_with_was_or_were(count: int, noun: str = "record") -> str:
     return f"{format_count(count, noun)} {'was' if count == 1 else 'were'}"
 
 
-def _warning(text: str, brief: str | None = None, cure: str = "") -> Explanation:
-    return Explanation("warning", text, brief or text, cure)
+def _warning(kind: str, *about: str, text: str, brief: str = "", cure: str = "") -> Explanation:
+    return Explanation("warning", kind, about, text, brief, cure)
 
 
 def _describe_outcomes(row: ExperimentRow, by_commands: CommandCount) -> Iterator[str | Explanation]:
@@ -212,16 +212,20 @@ def _describe_outcomes(row: ExperimentRow, by_commands: CommandCount) -> Iterato
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
         text = f"{format_count(row.failed, 'record')} got no acknowledgement{anyway}."
-        yield _warning(text, "The log has records whose write failed.") if stored else text
+        yield (
+            _warning("failed-but-stored", text=text, brief="The log has records whose write failed.")
+            if stored
+            else text
+        )
     if row.states.get("unsent"):
         unsent = _format_count_with_was_or_were(row.states["unsent"])
-        yield _warning(f"{unsent} never sent, because a producer was down or blocked.")
+        yield _warning("unsent", text=f"{unsent} never sent, because a producer was down or blocked.")
     if row.acknowledged is None:
         yield f"The brokers stored {format_count(row.stored, 'record')}."
     yield from _describe_losses(row, by_commands)
     if row.unknown:
         text = f"The run cannot tell whether {_format_count_with_was_or_were(row.unknown)} stored."
-        yield _warning(text, "The unknown records may have been lost.")
+        yield _warning("unknown-writes", text=text, brief="The unknown records may have been lost.")
 
 
 def _describe_losses(row: ExperimentRow, by_commands: CommandCount) -> Iterator[str | Explanation]:
@@ -232,7 +236,8 @@ def _describe_losses(row: ExperimentRow, by_commands: CommandCount) -> Iterator[
     if shares:
         yield f"{' and '.join(shares)} {'was' if own + of_commands == 1 else 'were'} lost{_describe_causes(row, 'lost')}"
     elif not (row.unknown or by_commands.doubt):
-        yield _warning("No record was acknowledged.") if row.acknowledged == 0 else "No acknowledged record was lost."
+        nothing = _warning("nothing-acknowledged", text="No record was acknowledged.")
+        yield nothing if row.acknowledged == 0 else "No acknowledged record was lost."
 
 
 def _describe_doubts(by_commands: Mapping[str, CommandCount]) -> Iterator[Explanation]:
@@ -244,7 +249,7 @@ def _describe_doubts(by_commands: Mapping[str, CommandCount]) -> Iterator[Explan
     for (doubt, cure, is_lower_bound), names in subjects.items():
         subject = f"numbers of {format_list(names)} are" if len(names) > 1 else f"number of {names[0]} is"
         text = f"The {subject} {'a lower bound' if is_lower_bound else 'unknown'}, because {doubt}."
-        yield _warning(f"{text} {cure}".rstrip(), text, cure)
+        yield _warning("uncounted", *names, doubt, text=f"{text} {cure}" if cure else text, brief=text, cure=cure)
 
 
 def _describe_writes(
@@ -255,11 +260,13 @@ def _describe_writes(
     if row.unanswered_faults and not row.lost:
         faults = "; ".join(row.unanswered_faults)
         yield _warning(
-            f"But the load ended, and the run repaired a fault, before the cluster had reacted to it "
+            "unanswered",
+            *row.unanswered_faults,
+            text=f"But the load ended, and the run repaired a fault, before the cluster had reacted to it "
             f"({faults}). To see whether that fault loses records, set a higher value of "
             "seconds at the top of the file.",
-            f"The load ended before the cluster had reacted to a fault ({faults}), so a loss may not show.",
-            "Set a higher value of seconds at the top of the file.",
+            brief=f"The load ended before the cluster had reacted to a fault ({faults}), so a loss may not show.",
+            cure="Set a higher value of seconds at the top of the file.",
         )
     if ledger.stalls.stalls():
         partitions = {partition for _, partition in ledger.streams} or ledger.ends
@@ -285,6 +292,8 @@ def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[Expla
             worst = max(backlogs, key=lambda backlog: backlog.latency_s)
             yield Explanation(
                 "delay",
+                "backlog",
+                (plan.name, f"{worst.latency_s:.1f}"),
                 f"From {worst.from_s:.1f} s, {plan.name} built up a backlog: its records were "
                 f"acknowledged more slowly than they were due, and took up to {worst.latency_s:.1f} s.",
                 f"{plan.name} built up a backlog, and its records took up to {worst.latency_s:.1f} s.",
@@ -309,7 +318,9 @@ def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Explanation
         yield f"It skipped {format_count(figures.skipped, 'record')}{_describe_causes(row, 'skipped', name)}"
     elif figures.skipped is None:
         yield _warning(
-            f"The number of records that group {name} skipped is unknown, because the cluster has no list of them."
+            "unknown-skips",
+            name,
+            text=f"The number of records that group {name} skipped is unknown, because the cluster has no list of them.",
         )
     if figures.repeated:
         again = f"It processed {format_count(figures.repeated, 'record')} again"
@@ -321,7 +332,7 @@ def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Explanation
         yield f"{_format_count_with_was_or_were(figures.results_missing, 'result')} missing, and {twice} duplicated."
     if figures.unknown:
         text = f"The run cannot tell whether it missed {format_count(figures.unknown, 'record')}."
-        yield _warning(text, f"Group {name} may have missed the unknown records.")
+        yield _warning("unknown-reads", name, text=text, brief=f"Group {name} may have missed the unknown records.")
 
 
 def _describe_group_delays(
@@ -343,7 +354,7 @@ def _describe_group_delays(
         yield f"It needed {figures.caught_up_s:.1f} s to catch up."
     elif figures.caught_up_s is None and figures.lag and any(p.topic in topics for p in experiment.producers):
         text = f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
-        yield Explanation("delay", text, f"Group {name} did not catch up during the load.")
+        yield Explanation("delay", "behind", (name,), text, f"Group {name} did not catch up during the load.")
 
 
 def _role_changes_between(row: ExperimentRow, partition_name: str, from_s: float, to_s: float) -> list[RoleChange]:
@@ -356,7 +367,7 @@ def _role_changes_between(row: ExperimentRow, partition_name: str, from_s: float
 def _events_between(row: ExperimentRow, partition_name: str, from_s: float, to_s: float) -> Story:
     """Return the faults and the new leaders of a partition in a time."""
     steps: Story = [
-        (fault.at_s, _capitalize_and_add_period(fault.text))
+        (fault.at_s, f"As planned, {fault.text}.")
         for fault in row.faults
         if fault.at_s <= to_s and (fault.at_s >= from_s or (fault.ended_s is not None and fault.ended_s >= from_s))
     ]
@@ -366,11 +377,6 @@ def _events_between(row: ExperimentRow, partition_name: str, from_s: float, to_s
             text = f"Broker {new.leader} became the leader of {partition_name}."
             steps.append((new.at_s, text if new.leader is not None else f"{partition_name} had no leader."))
     return steps[:_STEPS_MAX]
-
-
-def _capitalize_and_add_period(text: str) -> str:
-    is_name = not text.startswith(("broker", "controller ", "the ", "all "))
-    return f"{text}." if is_name else f"{text[0].upper()}{text[1:]}."
 
 
 def _build_record_history(
@@ -460,7 +466,7 @@ def _history_of_skipped_or_repeated_record(
 
 def describe_implicit_settings(
     experiment: Experiment, broker: Mapping[str, str], topics: Mapping[str, Mapping[str, str]]
-) -> Iterator[str | Explanation]:
+) -> Iterator[Explanation]:
     """Yield the settings that the file does not show, given the configs of a broker and the topics."""
     shorter = [
         f"{name}={broker[name]} (Kafka: {default})"
@@ -470,40 +476,50 @@ def describe_implicit_settings(
     if shorter and experiment.faults:
         faster = "Failovers are faster than with Kafka's"
         yield Explanation(
-            "note", f"{faster} defaults, because of {format_list(shorter)}.", f"{faster} default timeouts."
+            "condition",
+            "short-timeouts",
+            (),
+            f"{faster} defaults, because of {format_list(shorter)}.",
+            f"{faster} default timeouts.",
         )
     for plan in experiment.producers:
         if not plan.command and client_setting_value(plan, "acks") is None and acks_of(plan) == 1:
-            yield f"{plan.name} has acks=1, the default of {plan.client}."
+            yield condition("default-acks", plan.name, text=f"{plan.name} has acks=1, the default of {plan.client}.")
         if plan.value is not None and client_setting_value(plan, "compression.type", "none") != "none":
-            yield f"{plan.name} repeats one value, which compresses far better than real data; record_bytes varies it."
+            text = f"{plan.name} repeats one value, which compresses far better than real data; record_bytes varies it."
+            yield condition("one-value", plan.name, text=text)
     for group in experiment.consumers:
         if group.writes_to and group.client == "aiokafka" and not is_transactional(group):
-            yield f"{group.name} writes its results with acks=1, the default of aiokafka."
+            text = f"{group.name} writes its results with acks=1, the default of aiokafka."
+            yield condition("default-acks", group.name, text=text)
     for name, topic in experiment.topics.items():
         least = int(topics[name].get(MIN_ISR, 1))
         replicas = topic.replication_factor or 3
         if least > replicas and rules_of(experiment.cluster).caps_min_isr:
-            yield f"{name} has {replicas} replicas, so {MIN_ISR}={least} counts as {replicas}."
+            text = f"{name} has {replicas} replicas, so {MIN_ISR}={least} counts as {replicas}."
+            yield condition("capped-min-isr", name, text=text)
         is_in_memory = not (experiment.cluster.processes or experiment.cluster.bootstrap_servers)
         if is_in_memory and int(topics[name].get("flush.messages", _NEVER)) < _NEVER:
-            yield f"{name} has flush.messages, but a flush takes no time here, unlike on a disk."
+            text = f"{name} has flush.messages, but a flush takes no time here, unlike on a disk."
+            yield condition("free-flush", name, text=text)
 
 
 def describe_measurement_limits(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, clients: Iterable[LoadClient], history: FaultHistory
-) -> Iterator[str | Explanation]:
+) -> Iterator[Explanation]:
     """Yield what the run could not see, and the producers that could not keep their schedule."""
     if row.producers and any(plan.command for plan in experiment.producers):
-        yield (
-            "Among the figures of writes, only lost, duplicated and reordered include the records of a command. For "
-            f"a built-in producer alone, use a figure such as producers.{next(iter(row.producers))}.acknowledged."
+        yield note(
+            "figures-of-commands",
+            text="Among the figures of writes, only lost, duplicated and reordered include the records of a command. For "
+            f"a built-in producer alone, use a figure such as producers.{next(iter(row.producers))}.acknowledged.",
         )
     for doubt in dict.fromkeys(log.doubt for log in ledger.stored.values() if log.doubt):
-        yield f"The logs may not be final, so a missing record counts as unknown: {doubt}."
+        text = f"The logs may not be final, so a missing record counts as unknown: {doubt}."
+        yield note("unsettled-logs", doubt, text=text)
     if unread := sum(len(log.unread) for log in ledger.stored.values()):
         deleted = f"Retention deleted {unread:,} offsets before the run could count them"
-        yield measured_note(f"{deleted}, so a loss among them does not show.", "unread offsets")
+        yield note("unread-offsets", text=f"{deleted}, so a loss among them does not show.")
     for client in clients:
         if (status := client.status) is None or not status.cpu:  # no processor in virtual time
             continue
@@ -518,33 +534,31 @@ def describe_measurement_limits(
         if (count := sum(run.count for run in own)) > LATE_PART_MAX * planned:
             late = f"{count / planned:.0%} of its records more than {LATE_S:g} s late"
             text = f"{limit} sent {late}, by up to {max(run.late_max_s for run in own):.1f} s. {fix}"
-            yield Explanation("note", text, brief, cure, f"late {client.name}")
+            yield Explanation("note", "slow-producer", (client.name, client.plan.client), text, brief, cure)
         elif status.cpu > CPU_PART_MAX:
-            yield Explanation(
-                "note", f"{limit} used {status.cpu:.0%} of a core. {fix}", brief, cure, f"busy {client.name}"
-            )
+            text = f"{limit} used {status.cpu:.0%} of a core. {fix}"
+            yield Explanation("note", "slow-producer", (client.name, client.plan.client), text, brief, cure)
 
 
-def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
+def describe_unused_settings(experiment: Experiment) -> Iterator[Explanation]:
     """Yield a note for the keys that had no effect. A file may serve both kinds of cluster."""
     plan = experiment.cluster
     default = ClusterPlan()
     if plan.bootstrap_servers is None:
         names = ["client_config", "commands"]
-        note = "Without bootstrap_servers, the run did not use {}."
+        words = "Without bootstrap_servers, the run did not use {}."
     else:
         names = ["brokers", "config", "racks", "voters", "controllers", "version", "defaults", "security"]
-        note = "The running cluster kept its own {}."
+        words = "The running cluster kept its own {}."
     if unused := [name for name in names if getattr(plan, name) != getattr(default, name)]:
-        yield note.format(format_list(unused))
+        yield note("unused-keys", *unused, text=words.format(format_list(unused)))
     for producer in experiment.producers:
         if producer.value is not None and producer.record_bytes != RECORD_BYTES:
-            yield f"{producer.name} has a value, so its record_bytes had no effect."
+            text = f"{producer.name} has a value, so its record_bytes had no effect."
+            yield note("unused-record-bytes", producer.name, text=text)
 
 
-def describe_overload(
-    experiment: Experiment, row: ExperimentRow, late_s: float, cpu_s: float
-) -> Iterator[str | Explanation]:
+def describe_overload(experiment: Experiment, row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[Explanation]:
     """Yield the signs that the brokers or the machine were the limit.
 
     Args:
@@ -557,22 +571,21 @@ def describe_overload(
         else "Lower the load, or free a core."
     )
     if cpu_s > CPU_PART_MAX * row.seconds:
-        yield _describe_limit("The brokers were", f"they used {cpu_s / row.seconds:.0%} of a core", cure)
+        yield _describe_limit("busy-brokers", f"they used {cpu_s / row.seconds:.0%} of a core", cure)
     elif late_s > STALLED_PART_MAX * row.seconds:
-        yield _describe_limit("The machine was", f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s", cure)
+        yield _describe_limit("stalled-machine", f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s", cure)
     first_s = min((fault.at_s for fault in row.faults), default=row.seconds)
     if early := [change for change in row.roles if 0 < change.at_s < first_s]:
         what = "controller" if early[0].of == "controller" else f"leader or ISR of {early[0].of}"
-        yield measured_note(
-            f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file.", "early change"
-        )
+        yield note("early-change", text=f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file.")
 
 
-def _describe_limit(subject: str, evidence: str, cure: str) -> Explanation:
+def _describe_limit(kind: str, evidence: str, cure: str) -> Explanation:
+    limit = f"{_LIMITS[kind]} the limit"
     text = (
-        f"{subject} the limit of this run: {evidence}. Its times are too long, and its counts can be wrong in either "
+        f"{limit} of this run: {evidence}. Its times are too long, and its counts can be wrong in either "
         f"direction, because a fault meets other records than planned. {cure}"
     )
     return Explanation(
-        "note", text, f"{subject} the limit, so the times are too long, and the counts can be wrong.", cure, subject
+        "note", kind, (), text, f"{limit}, so the times are too long, and the counts can be wrong.", cure
     )

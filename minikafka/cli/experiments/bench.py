@@ -2,7 +2,7 @@
 
 import signal
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -64,13 +64,11 @@ def print_results_and_write_reports(
     output: OutputOptions,
     *,
     bars: tuple[str, str] | None = None,
-    text_columns: Sequence[str] = (),
 ) -> int:
     """Print the results and write the files; return the exit code.
 
     Args:
         bars: the title and path of a figure that the chart shows, not the writes over time.
-        text_columns: see `print_results`.
     """
     lines = [f"{command}: {' '.join(results.failure.split())}"] if results.failure else []
     if results.left_behind:
@@ -83,7 +81,7 @@ def print_results_and_write_reports(
     finally:
         try:
             if results.rows:
-                print_results(results, explains=output.explains, text_columns=text_columns)
+                print_results(results, explains=output.explains)
                 sys.stdout.flush()
         except OSError as error:
             # Neither a closed pipe nor a closed terminal may turn a failure into exit code 0.

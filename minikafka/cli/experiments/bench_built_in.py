@@ -93,15 +93,14 @@ def run_built_in_experiment(
     results = run_experiment_file(command, file, changes, output, options)
     if name in ("failover", "unclean"):
         return print_results_and_write_reports(command, results, output)
-    text_columns = []
     if name == "commit-frequency":
-        text_columns = [f"records between two commits at {flags['rate']}/s"]
+        title = f"records between two commits at {flags['rate']}/s"
         spans = _records_per_commit_by_policy(flags)
         for row in results.rows:
-            row.figures[text_columns[0]] = str(spans.get(row.setting["commit"], "-"))
+            row.add_given_figure(title, spans.get(row.setting["commit"]))
     columns = metric_paths_by_column_title(parse_and_expand_sweep(file.read_text("utf-8"), file, changes)[0].experiment)
     bars = next(iter(columns.items()))
-    return print_results_and_write_reports(command, results, output, bars=bars, text_columns=text_columns)
+    return print_results_and_write_reports(command, results, output, bars=bars)
 
 
 def _parse_flag_value(flag: str, raw_value: Any, *, is_list: bool = False) -> Any:

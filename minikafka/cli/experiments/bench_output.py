@@ -1,10 +1,14 @@
 """Prints the results of an experiment: in short or in full on a terminal, and always in full in a pipe."""
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly, summarize_figure
-from minikafka.bench.report.labels import format_settings_as_prefix, varying_titles
+from minikafka.bench.comparison import (
+    describe_comparisons,
+    describe_comparisons_briefly,
+    format_range,
+    summarize_figure,
+)
+from minikafka.bench.report.labels import format_settings, format_settings_as_prefix, varying_titles
 from minikafka.bench.report.short_form import (
     Statement,
     build_short_form,
@@ -12,8 +16,8 @@ from minikafka.bench.report.short_form import (
     further_columns,
     is_harm,
 )
-from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
-from minikafka.bench.results import ExperimentResults, ExperimentRow, FigureRange
+from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_findings
+from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, FigureRange
 from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table, show_text
 from minikafka.cli.terminal.text import Harm, Heading, printable
 from minikafka.core.base.words import escape_control_characters
@@ -32,17 +36,16 @@ _Column = tuple[str, list[str]]
 """A title, and a cell for each row."""
 
 
-def print_results(results: ExperimentResults, *, explains: bool = False, text_columns: Sequence[str] = ()) -> None:
+def print_results(results: ExperimentResults, *, explains: bool = False) -> None:
     """Print a table and sentences. A pipe gets every column, separated by tabs.
 
     Args:
         explains: a terminal gets all sentences, too.
-        text_columns: those of the columns that a built-in experiment has added which a terminal shows.
     """
     if not is_stdout_terminal():
         show_lines(_lines_for_pipe(results))
         return
-    _show_columns(results, results.title, list(_main_columns(results, text_columns)))
+    _show_columns(results, results.title, list(_main_columns(results)))
     if explains:
         _show_explanations(results)
         return
@@ -61,10 +64,10 @@ def _lines_for_pipe(results: ExperimentResults) -> Iterator[str]:
     if len(rows) < len(results.rows):
         yield RANGES_TEXT
     common = _common_remarks(rows)
-    for label, row in zip(_labels(rows), rows, strict=True):
-        yield label + row.sentence
+    for setting, row in zip(_varying_settings(rows), rows, strict=True):
+        yield format_settings_as_prefix(setting) + row.sentence
         yield from (f"  {text}" for text in _own_remarks(row, common))
-    yield from common
+    yield from (each.text for each in common)
     yield from describe_unknown_causes(results)
     if results.comparisons:
         yield from ("", *describe_comparisons(results.comparisons), results.comparison_method)
@@ -77,32 +80,30 @@ def _show_explanations(results: ExperimentResults) -> None:
         show_text("")
         _show_columns(results, f"Group {name}", columns)
     common = _common_remarks(rows)
-    for label, row in zip(_labels(rows), rows, strict=True):
-        _show_list(label, [*row.sentence_parts, *_own_remarks(row, common)])
+    for setting, row in zip(_varying_settings(rows), rows, strict=True):
+        _show_list(format_settings(setting), [*row.sentence_parts, *_own_remarks(row, common)])
     varying = varying_titles([row.setting for row in rows])
-    if same := format_settings_as_prefix({k: v for k, v in rows[0].setting.items() if k not in varying}):
-        common.insert(0, f"{same[:-2]}.")
-    if len(rows) < len(results.rows):
-        common.append(RANGES_TEXT)
-    _show_list("In all rows:" if len(rows) > 1 else "", common)
+    same = format_settings({name: value for name, value in rows[0].setting.items() if name not in varying})
+    remarks = [*([f"{same}."] if same else []), *(each.text for each in common)]
+    remarks += [RANGES_TEXT] if len(rows) < len(results.rows) else []
+    _show_list("In all rows" if len(rows) > 1 else "", remarks)
     _show_paragraph(describe_unknown_causes(results))
     if results.comparisons:
-        _show_list("Comparisons:", [*describe_comparisons(results.comparisons), results.comparison_method])
+        _show_list("Comparisons", [*describe_comparisons(results.comparisons), results.comparison_method])
 
 
-def _labels(rows: Sequence[ExperimentRow]) -> list[str]:
+def _varying_settings(rows: Sequence[ExperimentRow]) -> list[dict[str, str]]:
     varying = varying_titles([row.setting for row in rows])
-    return [format_settings_as_prefix({name: row.setting[name] for name in varying}) for row in rows]
+    return [{name: row.setting[name] for name in varying} for row in rows]
 
 
-def _common_remarks(rows: Sequence[ExperimentRow]) -> list[str]:
-    notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
-    return [*shared_texts([row.conditions for row in rows]), *notes]
+def _common_remarks(rows: Sequence[ExperimentRow]) -> list[Explanation]:
+    return [*shared_findings(rows, "condition"), *(shared_findings(rows, "note") if len(rows) > 1 else ())]
 
 
-def _own_remarks(row: ExperimentRow, common: Sequence[str]) -> Iterator[str]:
+def _own_remarks(row: ExperimentRow, common: Sequence[Explanation]) -> Iterator[str]:
     yield from (f"Not covered: {name}, because {why}." for name, why in row.not_covered.items())
-    yield from (text for text in (*row.conditions, *row.notes) if text not in common)
+    yield from (each.text for each in row.explanations_at("condition", "note") if each not in common)
     yield from (f"Not as expected: {text}" for text in row.unmet)
 
 
@@ -115,7 +116,7 @@ def _with_cures(statements: Iterable[Statement]) -> Iterator[str]:
 
 def _show_list(heading: str, items: Sequence[str]) -> None:
     lines = [f"- {item}" for item in items]
-    _show_paragraph([Heading(heading.rstrip()), *lines] if heading and lines else lines)
+    _show_paragraph([Heading(f"{heading}:"), *lines] if heading and lines else lines)
 
 
 def _show_paragraph(lines: Iterable[str]) -> None:
@@ -125,13 +126,16 @@ def _show_paragraph(lines: Iterable[str]) -> None:
         show_text(printable(line))
 
 
-def _main_columns(results: ExperimentResults, text_columns: Sequence[str]) -> Iterator[_Column]:
+def _main_columns(results: ExperimentResults) -> Iterator[_Column]:
     summaries = results.summaries
     for title in dict.fromkeys(title for summary in summaries for title in summary.figures):
-        cells = [_cell(summary.figures[title]) if title in summary.figures else "-" for summary in summaries]
-        yield title, cells
-    for title in text_columns:
-        yield title, [_group_digits(results.rows[summary.rows[0]].figures[title]) for summary in summaries]
+        yield (
+            title,
+            [_cell(each.figures[title], len(each.rows)) if title in each.figures else "-" for each in summaries],
+        )
+    for title in results.rows[0].given_figures:
+        values = (results.rows[summary.rows[0]].given_figures[title] for summary in summaries)
+        yield title, ["-" if value is None else f"{value:,}" for value in values]
     for path, title in further_columns(results).items():
         yield title, _cells(results, path)
 
@@ -141,18 +145,16 @@ def _cells(results: ExperimentResults, path: str) -> list[str]:
     group = path.removeprefix("groups.").rpartition(".")[0]
     cells = []
     for summary in results.summaries:
-        runs = (results.rows[index] for index in summary.rows)
-        cells.append(_cell(summarize_figure(path, [run for run in runs if not group or group in run.groups])))
+        runs = [run for index in summary.rows if group in (run := results.rows[index]).groups or not group]
+        cells.append(_cell(summarize_figure(path, runs), len(runs)))
     return cells
 
 
-def _cell(figure: FigureRange) -> str:
-    text = _group_digits(figure.marked_text)
+def _cell(figure: FigureRange, runs: int) -> str:
+    if not figure.measured:
+        return figure.text
+    text = ("at least " if figure.cut_short else "") + format_range(figure, runs, groups_digits=True)
     return Harm(text) if figure.max and is_harm(figure.path) else text
-
-
-def _group_digits(text: str) -> str:
-    return re.sub(r"\d{4,}", lambda digits: f"{int(digits[0]):,}", text)
 
 
 def _show_columns(results: ExperimentResults, title: str, figures: Sequence[_Column]) -> None:

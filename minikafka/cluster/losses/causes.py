@@ -20,9 +20,14 @@ type Harms = Mapping["BrokerId", Mapping[Harm, int]]
 
 IN_SYNC: Offset = 2**63
 _DISK_HARMS: tuple[Literal["wiped", "damaged", "unflushed"], ...] = ("wiped", "damaged", "unflushed")
-_ACKS = "acks=all"
-_FLUSH = "flush.messages=1"
-_CLEAN_ELECTIONS = "unclean.leader.election.enable=false"
+type Setting = tuple[str, str]
+"""The name and the value of a config."""
+
+_ACKS = ("acks", "all")
+_FLUSH = ("flush.messages", "1")
+_CLEAN_ELECTIONS = ("unclean.leader.election.enable", "false")
+_MIN_ISR = "min.insync.replicas"
+_THREE_REPLICAS = ("replication.factor", "3")
 
 
 class Standing(NamedTuple):
@@ -52,13 +57,14 @@ def standings_with_isr(
 
 
 class Cause(NamedTuple):
-    """Why records are lost. `RecordsLost` describes the fields."""
+    """Why records are lost. `RecordsLost` describes the fields, except `configs`, which has `setting` as values."""
 
     reason: LossReason
     broker: BrokerId
     leader_epoch: LeaderEpoch
     previous: BrokerId
     setting: str | None
+    configs: tuple[Setting, ...] = ()
 
 
 class Succession(NamedTuple):
@@ -111,11 +117,13 @@ class Succession(NamedTuple):
         """Return why the successor has a hole at an offset, which no other replica could fill."""
         return self._cause("damaged", self._settings_for_more_copies(offset))
 
-    def _cause(self, reason: LossReason, settings: list[str]) -> Cause:
-        setting = format_list(dict.fromkeys(settings)) or None
-        return Cause(reason, self.successor, self.successor_epoch, self.previous, setting)
+    def _cause(self, reason: LossReason, settings: list[Setting]) -> Cause:
+        distinct = dict.fromkeys(settings)
+        words = ("a replication factor of 3" if each == _THREE_REPLICAS else "=".join(each) for each in distinct)
+        configs = tuple(each for each in distinct if each != _THREE_REPLICAS)
+        return Cause(reason, self.successor, self.successor_epoch, self.previous, format_list(words) or None, configs)
 
-    def _settings_against_election(self, offset: Offset) -> list[str]:
+    def _settings_against_election(self, offset: Offset) -> list[Setting]:
         harms = [self._disk_harm(broker) for broker in self._holders(offset)]
         if self.config.unclean_leader_election_enable:
             if None in harms:
@@ -124,7 +132,7 @@ class Succession(NamedTuple):
                 return [_CLEAN_ELECTIONS, _FLUSH]
         return self._settings_for_more_copies(offset)
 
-    def _settings_against_disk(self, harm: Harm, offset: Offset) -> list[str]:
+    def _settings_against_disk(self, harm: Harm, offset: Offset) -> list[Setting]:
         config = self.config
         if harm == "unflushed" and config.flush_messages > 1:
             return [_FLUSH]
@@ -135,18 +143,18 @@ class Succession(NamedTuple):
         if not self.has_elr or any(self._harms_of(broker) for broker in others):
             return []
         return [
-            *(["min.insync.replicas=2"] if config.min_insync_replicas < 2 else []),
+            *([(_MIN_ISR, "2")] if config.min_insync_replicas < 2 else []),
             *([_CLEAN_ELECTIONS] if config.unclean_leader_election_enable else []),
         ]
 
-    def _settings_for_more_copies(self, offset: Offset) -> list[str]:
+    def _settings_for_more_copies(self, offset: Offset) -> list[Setting]:
         """Return the settings that refuse a write to as few replicas as these records had."""
         if self.replica_count == 1:
-            return ["a replication factor of 3"]
+            return [_THREE_REPLICAS]
         needed = max(len(self._holders(offset)), 1) + 1
         if needed > self.replica_count:
             return []
-        return [*([_ACKS] if offset < self.weak_end else []), f"min.insync.replicas={needed}"]
+        return [*([_ACKS] if offset < self.weak_end else []), (_MIN_ISR, str(needed))]
 
     def _holders(self, offset: Offset) -> list[BrokerId]:
         return [broker for broker, standing in self.standings.items() if offset < standing.end]

@@ -64,6 +64,7 @@ class _Lost(Struct, omit_defaults=True):
     leader_epoch: int
     previous: int
     setting: str | None = None
+    configs: tuple[tuple[str, str], ...] = ()
     batch: bytes | None = None
     open_producer: int | None = None
     is_hidden: bool = False
@@ -343,6 +344,7 @@ def _store_lost(lost: LostBatch) -> _Lost:
         leader_epoch=cause.leader_epoch,
         previous=cause.previous,
         setting=cause.setting,
+        configs=cause.configs,
         batch=None if lost.batch is None else bytes(lost.batch.view),
         open_producer=lost.open_producer,
         is_hidden=lost.is_hidden,
@@ -356,7 +358,7 @@ def _load_lost(stored: _Lost) -> LostBatch:
         start=stored.start,
         end=stored.end,
         record_count=stored.count,
-        cause=Cause(stored.reason, stored.broker, stored.leader_epoch, stored.previous, stored.setting),
+        cause=Cause(stored.reason, stored.broker, stored.leader_epoch, stored.previous, stored.setting, stored.configs),
         batch=None if stored.batch is None else _load_batch(stored.batch),
         open_producer=stored.open_producer,
         is_hidden=stored.is_hidden,

@@ -86,6 +86,7 @@ class Loss(NamedTuple):
     @property
     def event(self) -> RecordsLost:
         """The offsets, the number of records and the cause."""
+        cause = self.batches[0].cause
         return RecordsLost(
             topic=self.partition.topic,
             partition=self.partition.partition,
@@ -93,7 +94,11 @@ class Loss(NamedTuple):
             end_offset=max(batch.end for batch in self.batches),
             count=sum(batch.record_count for batch in self.batches),
             is_hidden=self.batches[0].is_hidden,
-            **self.batches[0].cause._asdict(),
+            reason=cause.reason,
+            broker=cause.broker,
+            leader_epoch=cause.leader_epoch,
+            previous=cause.previous,
+            setting=cause.setting,
         )
 
     @property

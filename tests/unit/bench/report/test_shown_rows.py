@@ -1,21 +1,22 @@
 """One entry stands for all runs of a row, and hides none of their warnings."""
 
 from minikafka.bench.report.shown_rows import rows_to_show
-from minikafka.bench.results import measured_note
+from minikafka.bench.results import note
 from tests.support.experiment_results import results_with_runs
+
+LATE = note("late", text="It was late.")
 
 
 def stalled(seconds, *others):
-    note = measured_note(f"It stalled for {seconds} s.", "stall")
-    return {"notes": [note.text, *others], "explanations": [note]}
+    return {"explanations": [note("stall", text=f"It stalled for {seconds} s."), *others]}
 
 
 def test_summary_row_describes_the_worst_run_and_keeps_the_warnings_of_all_runs():
     runs = [
         {"longest_pause_s": 9.0, "unmet": ["it paused."], **stalled(1.5)},
         {"lost": 3, "sentence": "3 were lost.", "not_covered": {"crash": "the load ended"}},
-        {"violations": ["lost"], "lost": 1, "sentence": "1 was lost.", "notes": ["It was late."]},
-        stalled(12.0, "It was late."),
+        {"violations": ["lost"], "lost": 1, "sentence": "1 was lost.", "explanations": [LATE]},
+        stalled(12.0, LATE),
     ]
     [row] = rows_to_show(results_with_runs({}, lambda: runs))
     assert row.sentence == "There were lost records in 2 of 4 runs. Run 3 was the worst of 4. 1 was lost."

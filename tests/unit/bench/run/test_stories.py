@@ -32,7 +32,7 @@ def test_experiment_setting_without_an_effect_is_noted_in_the_report(cluster, pr
     """The note names exactly the keys that the run does not use."""
     content = {"cluster": cluster, "producers": [{"topic": "orders", **producer}]}
     notes = list(describe_unused_settings(msgspec.convert(content, Experiment)))
-    assert [unused in note for note in notes] == [True] * bool(unused)
+    assert [unused in note.text for note in notes] == [True] * bool(unused)
 
 
 @pytest.mark.parametrize("group", [None, "billing"])

@@ -9,7 +9,15 @@ import pytest
 
 from minikafka.bench.comparison import summarize_row
 from minikafka.bench.report.short_form import name_rows
-from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, GroupFigures, OutcomeCause
+from minikafka.bench.results import (
+    ExperimentResults,
+    ExperimentRow,
+    Explanation,
+    GroupFigures,
+    OutcomeCause,
+    condition,
+    note,
+)
 from minikafka.cli.experiments.bench_output import print_results
 
 WRITE_HARMS = ("lost", "duplicated", "reordered", "failed", "unknown")
@@ -63,13 +71,13 @@ class Drawing:
             unmet=[text() for _ in self.rarely()],
             violations=["lost-write" for _ in self.rarely()],
             not_covered={text(): text() for _ in self.rarely()},
-            conditions=[text() for _ in self.rarely()],
-            notes=[text() for _ in self.rarely()],
+            explanations=[make("kind", text=text()) for make in (condition, note) for _ in self.rarely()],
         )
         self.required += ["an acknowledged record was lost" for _ in run.violations]
         run.causes = [OutcomeCause("lost", "failover", text(), cure=text(), records=1) for _ in range(run.lost % 3)]
-        run.notes += run.keep_explanations(Explanation("note", "A long note.", text(), text()) for _ in self.rarely())
-        warnings = [Explanation("warning", "A long warning.", text()) for _ in self.rarely()]
+        about = (str(next(self.numbers)),)
+        run.explanations += [Explanation("note", "long", about, "A long note.", text(), text()) for _ in self.rarely()]
+        warnings = [Explanation("warning", "doubt", about, "A long warning.", text()) for _ in self.rarely()]
         run.extend_sentence([f"detail{next(self.numbers)}", *warnings])
         return run
 
@@ -103,7 +111,7 @@ def test_terminal_summary_hides_no_harm_warning_or_chosen_column(show, seed):
 
 def test_note_is_part_of_every_layout(show, capsys):
     results = Drawing(0).results
-    results.rows[-1].notes.append("Vary-the-moment.")
+    results.rows[-1].explanations.append(note("fixed-timing", text="Vary-the-moment."))
     assert "Vary-the-moment." in show(results, is_terminal=False)
     assert capsys.readouterr().err == ""
     assert "Vary-the-moment." in show(results)
@@ -131,7 +139,10 @@ def test_labels_select_exactly_their_rows():
 
 
 def test_json_results_omit_the_fields_that_only_a_terminal_uses():
-    assert not {"explanations", "sentence_parts"} & set(Drawing(0).results.as_dict()["rows"][0])
+    row = ExperimentRow(explanations=[note("late", text="It was late."), condition("acks", text="It has acks=1.")])
+    [written] = ExperimentResults("What does it cost?", "cost", [row]).as_dict()["rows"]
+    assert not {"explanations", "sentence_parts", "given_figures"} & set(written)
+    assert (written["notes"], written["conditions"]) == (["It was late."], ["It has acks=1."])
 
 
 @pytest.mark.parametrize(("is_terminal", "explains"), [(False, False), (True, False), (True, True)])
@@ -140,7 +151,7 @@ def test_unknown_causes_of_all_rows_are_admitted_once(monkeypatch, capsys, is_te
     results = ExperimentResults("What does it cost?", "cost", [])
     for index, acks in enumerate(("1", "all")):
         causes = [OutcomeCause("duplicated", "unknown", records=2)]
-        pause = Explanation("unexplained", "the pauses of writes", "the pauses of writes")
+        pause = Explanation("unexplained", "unexplained-pause", ("",), "the pauses of writes")
         results.rows.append(ExperimentRow(setting={"acks": acks}, duplicated=2, causes=causes, explanations=[pause]))
         results.summaries.append(summarize_row(results.rows, [index], {"duplicates": "duplicated"}))
     print_results(results, explains=explains)
