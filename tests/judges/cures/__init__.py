@@ -1,6 +1,7 @@
 """Follows each cure as it is printed, with each client library that can get it.
 
-symptoms.py lets a program with a mistake show its symptom. reader.py changes that program as the text of the cure says,
-and the symptom must then be gone. libraries.py has the settings of the mistakes, written from each library's own
+symptoms.py lists the mistakes, and producer_runs.py and consumer_runs.py show their symptoms. reader.py changes a program as
+the text of the cure says. The symptom must then be gone, and the most similar correct program must lose no record.
+libraries.py has the settings of the mistakes, written from each library's own
 documentation, and running.py starts the programs in programs/.
 """

@@ -22,6 +22,7 @@ class Library(NamedTuple):
         session, poll_interval, rebalance: the names of its timeouts; empty if a program cannot exceed or set one.
         duration: the source text of a time in milliseconds.
         other_hash: the settings of a producer that does not hash keys with murmur2; None if murmur2 is its hash.
+        no_retries: those of a producer that gives up after one attempt; None if it has no such setting.
     """
 
     program: str
@@ -35,6 +36,7 @@ class Library(NamedTuple):
     rebalance: str
     duration: str = "{}"
     other_hash: Settings | None = None
+    no_retries: Settings | None = None
     has_new_protocol: bool = False
 
     def timeouts(self, **milliseconds: int) -> dict[str, str]:
@@ -58,6 +60,7 @@ _JAVA = Library(
     session="session.timeout.ms",
     poll_interval="max.poll.interval.ms",
     rebalance="max.poll.interval.ms",
+    no_retries={"retries": "0"},
 )
 _CONFLUENT = _JAVA._replace(program="confluent", other_hash={})
 _KAFKA_PYTHON = Library(
@@ -70,13 +73,14 @@ _KAFKA_PYTHON = Library(
     session="session_timeout_ms",
     poll_interval="max_poll_interval_ms",
     rebalance="max_poll_interval_ms",
+    no_retries={"retries": "0"},
 )
 _GO_DURATION = "{} * time.Millisecond"
 
 LIBRARIES = {
     "confluent-classic": _CONFLUENT,
     "confluent-consumer": _with_new_protocol(_CONFLUENT),
-    "aiokafka": _KAFKA_PYTHON._replace(program="aiokafka", rebalance="rebalance_timeout_ms"),
+    "aiokafka": _KAFKA_PYTHON._replace(program="aiokafka", rebalance="rebalance_timeout_ms", no_retries=None),
     "kafka-python": _KAFKA_PYTHON,
     "kafkajs": Library(
         "kafkajs",
@@ -88,6 +92,7 @@ LIBRARIES = {
         session="sessionTimeout",
         poll_interval="",
         rebalance="rebalanceTimeout",
+        no_retries={"retry": "{ retries: 0 }"},
     ),
     "java-classic": _JAVA,
     "java-consumer": _with_new_protocol(_JAVA),
@@ -101,6 +106,7 @@ LIBRARIES = {
         session="Consumer.Group.Session.Timeout",
         poll_interval="",
         rebalance="Consumer.Group.Rebalance.Timeout",
+        no_retries={"Producer.Retry.Max": "0"},
         duration=_GO_DURATION,
         other_hash={},
     ),
@@ -114,6 +120,7 @@ LIBRARIES = {
         session="kgo.SessionTimeout",
         poll_interval="",
         rebalance="kgo.RebalanceTimeout",
+        no_retries={"kgo.RecordRetries": "0"},
         duration=_GO_DURATION,
     ),
     # Its reader joins again in the background, so a busy program never misses a rebalance.
@@ -129,6 +136,7 @@ LIBRARIES = {
         rebalance="",
         duration=_GO_DURATION,
         other_hash={"Balancer": "&kafka.Hash{}"},
+        no_retries={"Writer.MaxAttempts": "1"},
     ),
 }
 PYTHON_LIBRARIES = ("confluent-classic", "confluent-consumer", "aiokafka", "kafka-python")

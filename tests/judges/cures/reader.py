@@ -28,6 +28,11 @@ _INSTRUCTIONS = {
     "wait for the first write to each partition": {"pipelines": "later"},
     "different subscriptions different groups": {"has_own_groups": True},
     "before the consumer starts": {"creates_topic_first": True},
+    "create the topic with all its partitions, or": {"has_all_partitions": True},
+    "send it again only if it has failed": {"awaits_outcome": True},
+    "check the result of each write": {"checks": 1},
+    "make the handler idempotent": {"is_idempotent": True},
+    "never below an earlier commit": {"commit": "next"},
 }
 """The words of each instruction, and what it changes in the job."""
 
@@ -44,6 +49,8 @@ def _follow_settings(text: str, setup: Setup) -> Setup:
     if "for example franz-go" in text:
         setup = setup._replace(library=LIBRARIES["franz-go"], settings=LIBRARIES["franz-go"].consumer)
     settings = dict(setup.settings)
+    if "let the producer retry" in text.lower():
+        settings = {name: value for name, value in settings.items() if name not in setup.library.no_retries}
     for name in re.findall(r"\(no (kgo\.\w+)\(\)\)", text):
         settings.pop(name, None)
     if found := re.search(r"(kgo\.\S+) in any (kgo\.\w+) or (kgo\.\w+)", text):
@@ -57,6 +64,10 @@ def _follow_settings(text: str, setup: Setup) -> Setup:
 
 
 def _follow_timeouts(text: str, setup: Setup) -> Setup:
+    if "offsets.retention.minutes above the longest downtime" in text:
+        return setup._replace(
+            config={**setup.config, "offsets.retention.minutes": (setup.job["down_days"] + 1) * 1_440}
+        )
     changes = {
         LONG_MS: re.findall(rf"(?:[Rr]aise (?:the broker config )?|keep (?=\S+ at least as long))({_NAME})", text),
         SHORT_MS: [

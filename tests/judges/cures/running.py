@@ -28,6 +28,7 @@ _JOB = {
     "heartbeats": 1,
     "fails_on": "",
     "pipelines": 0,
+    "checks": 1,
 }
 PATIENCE_S = 60
 

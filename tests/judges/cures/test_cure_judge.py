@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from tests.judges.cures import trial
+from tests.judges.cures import reader, trial
 from tests.judges.cures.libraries import LIBRARIES, PYTHON_LIBRARIES
 from tests.judges.cures.trial import CURED, possible_trials, try_cure
 
@@ -30,3 +30,11 @@ def test_judge_rejects_idempotence_without_the_setting_that_it_needs(monkeypatch
     monkeypatch.setattr(trial, "follow", lambda text, setup: follow(text.replace("acks=all", ""), setup))
     (only,) = try_cure("confluent-classic", "duplicate")
     assert only.result.startswith("the program does not start")
+
+
+@pytest.mark.long
+def test_judge_rejects_a_cure_that_harms_only_the_similar_correct_program(monkeypatch):
+    """A commit before closing ends the repeats of a forgetful program, but skips the record on which a handler has failed."""
+    monkeypatch.setitem(reader._INSTRUCTIONS, "last processed record plus 1", {"commit": "at-close"})
+    (only,) = try_cure("confluent-classic", "no-commit")
+    assert only.result == "the similar correct program loses records: ['last']"

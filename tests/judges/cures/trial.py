@@ -7,9 +7,10 @@ from minikafka import Cluster
 from minikafka.advice.profiles import recognize_client
 from minikafka.advice.wording import Program, write_cure
 from tests.judges.cures.libraries import LIBRARIES
+from tests.judges.cures.outcome import Outcome
 from tests.judges.cures.reader import follow
 from tests.judges.cures.running import ProgramFailed, Setup, command_of
-from tests.judges.cures.symptoms import SYMPTOMS, Outcome, Symptom
+from tests.judges.cures.symptoms import SYMPTOMS, Run, Symptom
 
 CURED = "cured"
 _CONFIG = {
@@ -38,11 +39,11 @@ def possible_trials(libraries: Iterable[str], symptoms: Iterable[str] = SYMPTOMS
     return [(name, each) for name in libraries for each in symptoms if SYMPTOMS[each].is_possible_with(LIBRARIES[name])]
 
 
-def _run(symptom: Symptom, setup: Setup) -> tuple[Outcome, Program]:
+def _run(run: Run, setup: Setup) -> tuple[Outcome, Program]:
     """Also return the program as `minikafka check` recognizes it, by the names in its requests."""
     command_of(setup)  # a build must not count against a timeout
     with Cluster(brokers=1, config=_CONFIG | dict(setup.config)) as cluster:
-        outcome = symptom.run(cluster, setup)
+        outcome = run(cluster, setup)
         requests = [each for each in cluster.requests if not each.client_id.startswith(("minikafka", "other"))]
         names = [getattr(each.request, "client_software_name", "") for each in requests if each.api == "ApiVersions"]
         client = recognize_client(*names, *dict.fromkeys(each.client_id for each in requests))
@@ -53,7 +54,7 @@ def try_cure(library: str, name: str) -> Iterator[Trial]:
     """Yield a trial for each alternative of the cure for a symptom."""
     symptom = SYMPTOMS[name]
     setup = symptom.mistake(LIBRARIES[library])
-    outcome, program = _run(symptom, setup)
+    outcome, program = _run(symptom.run, setup)
     if not outcome.has_symptom:
         yield Trial("the mistake has no symptom")
         return
@@ -70,10 +71,10 @@ def try_cure(library: str, name: str) -> Iterator[Trial]:
 
 
 def _judge_cured(symptom: Symptom, cured: Setup) -> str:
-    outcome, _ = _run(symptom, cured)
+    outcome, _ = _run(symptom.run, cured)
     if outcome.has_symptom:
         return "the symptom remains"
-    lost = outcome.lost
-    if symptom.look_alike is not None:
-        lost |= _run(symptom, cured._replace(job={**cured.job, **symptom.look_alike}))[0].lost
-    return f"records are lost: {sorted(lost)}" if lost else CURED
+    if outcome.lost:
+        return f"records are lost: {sorted(outcome.lost)}"
+    lost = _run(symptom.look_alike, cured)[0].lost
+    return f"the similar correct program loses records: {sorted(lost)}" if lost else CURED

@@ -51,8 +51,10 @@ public class Program {
                 var result = producer.send(new ProducerRecord<>(job.get("topic"), pair[0].isEmpty() ? null : pair[0], pair[1]));
                 if (job.get("pipelines").equals("1")) {
                     Thread.sleep(100);
-                } else {
+                } else if (job.get("checks").equals("1")) {
                     result.get();
+                } else {
+                    producer.flush();
                 }
             }
         }
@@ -71,7 +73,8 @@ public class Program {
                     Thread.sleep(record.value().equals("slow") ? Long.parseLong(job.get("slow_ms")) : 0);
                     IO.println("done " + record.value());
                     if (!job.get("commit").equals("none")) {
-                        var offset = new OffsetAndMetadata(record.offset() + (job.get("commit").equals("next") ? 1 : 0));
+                        var isStale = job.get("commit").equals("stale") && record.value().equals("last");
+                        var offset = new OffsetAndMetadata(record.offset() + (isStale ? -1 : job.get("commit").equals("own") ? 0 : 1));
                         try {
                             consumer.commitSync(Map.of(new TopicPartition(record.topic(), record.partition()), offset));
                         } catch (KafkaException error) {

@@ -17,7 +17,7 @@ func run() {
 		client := must(kgo.NewClient(options...))
 		defer client.Close()
 		for key, value := range records {
-			must(client.ProduceSync(context.Background(), &kgo.Record{Topic: job["topic"], Key: key, Value: value}).First())
+			check(client.ProduceSync(context.Background(), &kgo.Record{Topic: job["topic"], Key: key, Value: value}).FirstErr())
 		}
 		return
 	}

@@ -32,9 +32,7 @@ func run() {
 	}
 	defer writer.Close()
 	for key, value := range records {
-		if err := writer.WriteMessages(context.Background(), kafka.Message{Key: key, Value: value}); err != nil {
-			panic(err)
-		}
+		check(writer.WriteMessages(context.Background(), kafka.Message{Key: key, Value: value}))
 	}
 }
 

@@ -14,7 +14,8 @@ async function produce() {
   await producer.connect();
   const results = [];
   for (const [key, value] of job.records.split(",").map((each) => each.split(":"))) {
-    results.push(producer.send({ ...settings, topic: job.topic, messages: [{ key: key || null, value }] }));
+    const result = producer.send({ ...settings, topic: job.topic, messages: [{ key: key || null, value }] });
+    results.push(job.checks === "1" ? result : result.catch(() => {}));
     await (job.pipelines === "1" ? sleep(100) : results.at(-1));
   }
   await Promise.all(results);
@@ -39,7 +40,8 @@ async function consume() {
         if (job.heartbeats === "1") await heartbeat().catch(() => {});
       }
       console.log("done", value);
-      const offset = String(Number(message.offset) + (job.commit === "next" ? 1 : 0));
+      const step = job.commit === "stale" && value === "last" ? -1 : job.commit === "own" ? 0 : 1;
+      const offset = String(Number(message.offset) + step);
       if (job.commit !== "none") await consumer.commitOffsets([{ topic, partition, offset }]);
     },
   });

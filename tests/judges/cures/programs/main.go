@@ -36,6 +36,13 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+// check ends the program if a write has failed, unless it ignores errors.
+func check(err error) {
+	if err != nil && job["checks"] == "1" {
+		panic(err)
+	}
+}
+
 func servers() []string { return strings.Split(job["servers"], ",") }
 
 // records yields the key and the value of each record to write.
@@ -66,7 +73,9 @@ func handle(value []byte, offset int64) (int64, bool) {
 		time.Sleep(time.Duration(must(strconv.Atoi(job["slow_ms"]))) * time.Millisecond)
 	}
 	fmt.Println("done", string(value))
-	if job["commit"] == "next" {
+	if job["commit"] == "stale" && string(value) == "last" {
+		offset--
+	} else if job["commit"] != "own" {
 		offset++
 	}
 	return offset, job["commit"] != "none"

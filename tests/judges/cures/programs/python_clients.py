@@ -41,7 +41,7 @@ def begin(value):
 def finish(value, offset):
     """Report a processed record, and return the offset to commit, if any."""
     print("done", value.decode(), flush=True)
-    return {"next": offset + 1, "own": offset}.get(job.commit)
+    return {"next": offset + 1, "own": offset, "stale": offset - 1 if value == b"last" else offset + 1}.get(job.commit)
 
 
 def produce_with_confluent():
@@ -50,12 +50,15 @@ def produce_with_confluent():
         # Records would pile up while it waits for its producer id, and after a large batch it sends no further one.
         producer.list_topics(job.topic)
         time.sleep(2)
+    errors = []
     for number, (key, value) in enumerate(records()):
-        producer.produce(job.topic, value, key)
+        producer.produce(job.topic, value, key, on_delivery=lambda error, _: errors.append(error))
         if job.pipelines == "1" or (job.pipelines == "later" and number > 0):
             time.sleep(0.1)
         else:
             producer.flush()
+            if errors[-1] and job.checks == "1":
+                sys.exit(str(errors[-1]))
     producer.flush()
 
 
@@ -72,6 +75,9 @@ def consume_with_confluent():
             with suppress(confluent_kafka.KafkaException):
                 place = confluent_kafka.TopicPartition(record.topic(), record.partition(), offset)
                 consumer.commit(offsets=[place], asynchronous=False)
+    if job.commit == "at-close":
+        with suppress(confluent_kafka.KafkaException):
+            consumer.commit(asynchronous=False)
     consumer.close()
 
 
@@ -82,7 +88,8 @@ def produce_with_kafka_python():
         if job.pipelines == "1":
             time.sleep(0.1)
         else:
-            result.get()
+            with suppress(*() if job.checks == "1" else [kafka.errors.KafkaError]):
+                result.get()
     producer.close()
 
 

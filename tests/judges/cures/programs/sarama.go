@@ -20,9 +20,8 @@ func run() {
 			if key != nil {
 				message.Key = sarama.ByteEncoder(key)
 			}
-			if _, _, err := producer.SendMessage(message); err != nil {
-				panic(err)
-			}
+			_, _, err := producer.SendMessage(message)
+			check(err)
 		}
 		return
 	}
@@ -43,7 +42,8 @@ func (handler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 func (handler) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for message := range claim.Messages() {
 		if offset, commits := handle(message.Value, message.Offset); commits {
-			session.MarkOffset(message.Topic, message.Partition, offset, "")
+			session.MarkOffset(message.Topic, message.Partition, offset, "") // only raises the offset
+			session.ResetOffset(message.Topic, message.Partition, offset, "")
 			session.Commit()
 		}
 	}
