@@ -371,7 +371,7 @@ FAULTS = [
 def simulation_reference() -> str:
     """Return the whole text of docs/reference/simulation.md."""
     kinds = {kind.__name__: kind for kind in sim.ALL_KINDS}
-    checks = [sim.no_acked_lost, sim.no_duplicates, sim.offsets_monotonic, sim.replicas_agree]
+    checks: list[Any] = [sim.no_acked_lost, sim.no_duplicates, sim.offsets_monotonic, sim.replicas_agree]
     errors = [value for name in sim.__all__ if _is_error(value := getattr(sim, name))]
     of_test, of_run = (_entries(inspect.getdoc(each) or "") for each in (sim.test, sim.run))
     shared = {each.name for each in public_parameters("Cluster")} - {"seed", "topics"}  # these two differ

@@ -49,7 +49,7 @@ class FailNext(_RequestFault, frozen=True):
     error: str | int
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return self._with_arguments("the brokers were set to refuse requests")
 
 
@@ -60,7 +60,7 @@ class LoseResponse(_RequestFault, frozen=True):
     api: str | int | None
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return self._with_arguments("the brokers were set to drop responses")
 
 
@@ -86,7 +86,7 @@ class SetQuotas(ClusterCall, frozen=True):
         )
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return self._with_arguments("quotas were set")
 
 
@@ -102,7 +102,7 @@ class AddBroker(ClusterCall, frozen=True):
         return Effect(adds_broker=True)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return self._with_arguments("a broker was added")
 
 
@@ -121,8 +121,8 @@ class AddVoter(_VoterChange, frozen=True):
     name = "add_voter"
 
     @override
-    def __str__(self) -> str:
-        return f"{named((self.broker,))} was added to the voters"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{named((self.broker,), controllers)} was added to the voters"
 
 
 class RemoveVoter(_VoterChange, frozen=True):
@@ -131,8 +131,8 @@ class RemoveVoter(_VoterChange, frozen=True):
     name = "remove_voter"
 
     @override
-    def __str__(self) -> str:
-        return f"{named((self.broker,))} was removed from the voters"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{named((self.broker,), controllers)} was removed from the voters"
 
 
 class SetConfig(Fault, frozen=True):
@@ -145,7 +145,7 @@ class SetConfig(Fault, frozen=True):
     broker: int | None = None
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         owner = f"broker {self.broker}" if self.topic is None else f"the topic {self.topic}"
         values = (f"{name}={format_config_value(value)}" for name, value in self.config.items())
         return f"{owner} got {format_list(values)}"

@@ -10,7 +10,7 @@ import inspect
 import math
 from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress
-from typing import Any, Protocol, TypeAlias, runtime_checkable
+from typing import Any, NamedTuple, Protocol, TypeAlias, runtime_checkable
 
 from minikafka.cluster.runtime.timeouts import timeout_on_timers
 from minikafka.core.base.clock import TimeSource
@@ -38,7 +38,8 @@ _AWAITED_REST_S_MAX = 0.1
 KAFKA_SESSION_MS = 9_000
 """Kafka's default of `broker.session.timeout.ms`."""
 
-_TIMED_OUT = "timed out after"
+_OF_WAIT = "_minikafka_wait"
+"""Marks the error of a wait. A subclass would change the name that users see."""
 _FAILED_ATTEMPT = "the last attempt failed with {}"
 _IN_LOOP = (
     "This wait blocked the event loop that runs in this thread, so the loop's own tasks stood "
@@ -46,10 +47,17 @@ _IN_LOOP = (
     "`async_kafka`, and `await` the wait."
 )
 
-Condition: TypeAlias = Callable[[], str | None]
+
+class Unfinished(NamedTuple):
+    """The result of a `Condition` that has more to read, and wants its next check at once."""
+
+    missing: str
+
+
+Condition: TypeAlias = Callable[[], str | Unfinished | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
 
-type AsyncCondition = Callable[[], str | Awaitable[str | None] | None]
+type AsyncCondition = Callable[[], str | Unfinished | Awaitable[str | None] | None]
 """A `Condition` whose result may have to be awaited."""
 
 
@@ -61,17 +69,11 @@ type FailureFinder = Callable[[], ServiceFailed | None]
 """Returns the error that ends a wait before its timeout, if there is one."""
 
 
-class Unfinished(str):
-    """The result of a `Condition` that has more to read, and wants its next check at once."""
-
-    __slots__ = ()
-
-
 @runtime_checkable
 class Detailed(Protocol):
     """A `Condition` that has more to say after a timeout than is worth finding out in each check."""
 
-    def __call__(self) -> str | None:
+    def __call__(self) -> str | Unfinished | None:
         """Check the condition once."""
         ...
 
@@ -226,7 +228,7 @@ class ConditionPoller:
             if not error.retriable:
                 raise
             missing = _FAILED_ATTEMPT.format(error)
-        assert missing is None or isinstance(missing, str)
+        assert missing is None or isinstance(missing, str | Unfinished)
         return self._end_check(missing, failure, began_s)
 
     async def poll_async_condition(self, time: TimeSource) -> bool:
@@ -236,7 +238,7 @@ class ConditionPoller:
         rest_s_max = math.inf
         try:
             missing = self._condition()
-            if missing is not None and not isinstance(missing, str):
+            if missing is not None and not isinstance(missing, str | Unfinished):
                 rest_s_max = _AWAITED_REST_S_MAX
                 missing = await self._await_until_timeout(missing, time)
         except (KafkaError, ConnectionLost) as error:
@@ -263,7 +265,7 @@ class ConditionPoller:
         failure = None if self._find_failure is None else self._find_failure()
         return failure, 0.0 if self._processor_time is None else self._processor_time()
 
-    def _end_check(self, missing: str | None, failure: ServiceFailed | None, began_s: float) -> bool:
+    def _end_check(self, missing: str | Unfinished | None, failure: ServiceFailed | None, began_s: float) -> bool:
         __tracebackhide__ = hide_frames_of_failed_wait
         if missing is None:
             return True
@@ -273,13 +275,13 @@ class ConditionPoller:
         if self._processor_time is not None and not self.is_unfinished:
             self.rest_s = self._pace.delay_before_next_check_s(self._processor_time() - began_s)
         if self.seconds_until_timeout <= (-_UNFINISHED_S if self.is_unfinished else 0):
-            heading = f"{_TIMED_OUT} {self._timeout_s:g} s: {escape_control_characters(missing)}"
+            heading = escape_control_characters(missing if isinstance(missing, str) else missing.missing)
             details: list[str] = []
             if isinstance(self._condition, Detailed):
                 details = lines_or_error("details", self._condition.details)
             status = lines_or_error("topics and groups", lambda: [self._status()])
             # Without the last error as context: the message names it.
-            raise TimeoutError("\n".join([heading, *details, *status])) from None
+            raise timeout_of_wait(self._timeout_s, "\n".join([heading, *details, *status])) from None
         return False
 
     @property
@@ -348,9 +350,16 @@ def is_true(result: object) -> bool:
     return bool(result)
 
 
+def timeout_of_wait(timeout_s: float, missing: str) -> TimeoutError:
+    """Return the error of a wait whose time is up."""
+    error = TimeoutError(f"timed out after {timeout_s:g} s: {missing}")
+    vars(error)[_OF_WAIT] = True
+    return error
+
+
 def is_failed_wait(error: object) -> bool:
     """Return True for the error of a wait that cannot succeed, in whose traceback only the caller's frames matter."""
-    return isinstance(error, ServiceFailed) or (isinstance(error, TimeoutError) and str(error).startswith(_TIMED_OUT))
+    return isinstance(error, ServiceFailed) or hasattr(error, _OF_WAIT)
 
 
 def hide_frames_of_failed_wait(excinfo: Any) -> bool:
@@ -365,7 +374,8 @@ def add_blocked_loop_hint(error: TimeoutError) -> TimeoutError:
     except RuntimeError:
         return error
     first, _, rest = str(error).partition("\n")
-    return TimeoutError(f"{first}\n{_IN_LOOP}\n{rest}")
+    error.args = (f"{first}\n{_IN_LOOP}\n{rest}",)
+    return error
 
 
 def _wake_waiter(waiter: asyncio.Future[None]) -> None:

@@ -1,6 +1,7 @@
 """Faults of simulated disks."""
 
 import errno
+from collections.abc import Collection
 from typing import Any, override
 
 from minikafka.faults.machines import (
@@ -27,8 +28,8 @@ class FailNext(DiskFault, frozen=True):
     code: int = errno.EIO
 
     @override
-    def __str__(self) -> str:
-        return f"the disk of {self._broker_name} was set to fail at its next {self.operation}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"the disk of {self._name(controllers)} was set to fail at its next {self.operation}"
 
 
 class SlowFsync(DiskFault, frozen=True):
@@ -39,8 +40,8 @@ class SlowFsync(DiskFault, frozen=True):
     greatest: float
 
     @override
-    def __str__(self) -> str:
-        return f"each fsync of {self._broker_name} took up to {format_seconds(self.greatest)}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"each fsync of {self._name(controllers)} took up to {format_seconds(self.greatest)}"
 
 
 class Mend(DiskFault, frozen=True):
@@ -49,8 +50,8 @@ class Mend(DiskFault, frozen=True):
     name = "mend"
 
     @override
-    def __str__(self) -> str:
-        return f"the disk of {self._broker_name} was repaired"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"the disk of {self._name(controllers)} was repaired"
 
 
 class Rot(DiskFault, frozen=True):
@@ -62,8 +63,8 @@ class Rot(DiskFault, frozen=True):
     bit: int
 
     @override
-    def __str__(self) -> str:
-        return f"a bit flipped in byte {self.position} of {self.file} on {self._broker_name}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"a bit flipped in byte {self.position} of {self.file} on {self._name(controllers)}"
 
 
 class CutFile(DiskFault, frozen=True):
@@ -74,8 +75,8 @@ class CutFile(DiskFault, frozen=True):
     size: int
 
     @override
-    def __str__(self) -> str:
-        return f"{self.file} on {self._broker_name} was cut to {self.size} bytes"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self.file} on {self._name(controllers)} was cut to {self.size} bytes"
 
 
 class LoseFile(DiskFault, frozen=True):
@@ -85,8 +86,8 @@ class LoseFile(DiskFault, frozen=True):
     file: str
 
     @override
-    def __str__(self) -> str:
-        return f"{self.file} on {self._broker_name} was deleted"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self.file} on {self._name(controllers)} was deleted"
 
 
 class PutFile(DiskFault, frozen=True):
@@ -97,5 +98,5 @@ class PutFile(DiskFault, frozen=True):
     data: bytes
 
     @override
-    def __str__(self) -> str:
-        return f"{self.file} on {self._broker_name} was overwritten"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self.file} on {self._name(controllers)} was overwritten"

@@ -1,6 +1,7 @@
 """The base class of all faults, and the checks of their arguments."""
 
-from typing import Any, ClassVar, get_args
+from collections.abc import Collection
+from typing import Any, ClassVar, get_args, override
 
 from msgspec import Struct, structs
 
@@ -33,6 +34,14 @@ class Fault(Struct, frozen=True):
     def effect(self) -> Effect:
         """Return what the fault does to processes and links. Each fault that an experiment can use declares it."""
         return Effect()
+
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        """Return what has happened, in a clause that does not call the dedicated `controllers` brokers."""
+        return repr(self)
+
+    @override
+    def __str__(self) -> str:
+        return self.describe()
 
     @property
     def endpoints(self) -> tuple[Endpoint, ...]:

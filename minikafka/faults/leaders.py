@@ -1,5 +1,6 @@
 """Moves of partition leaders and coordinators."""
 
+from collections.abc import Collection
 from typing import override
 
 from minikafka.faults.effect import Effect
@@ -27,7 +28,7 @@ class MoveLeader(LeaderFault, frozen=True):
     to: int
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return f"broker {self.to} was chosen to lead {self.topic}-{self.partition}"
 
 
@@ -51,7 +52,7 @@ class ElectLeader(LeaderFault, frozen=True):
         return Effect(elects_uncleanly=(self.topic, self.partition) if self.unclean else None)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         kind = "an unclean" if self.unclean else "a preferred"
         return f"{kind} election was requested for {self.topic}-{self.partition}"
 
@@ -71,6 +72,6 @@ class MoveCoordinator(LeaderFault, frozen=True):
     transactional_id: str | None = None
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         what = f"transaction {self.transactional_id}" if self.group is None else f"group {self.group}"
         return f"broker {self.to} was chosen to coordinate {what}"

@@ -1,5 +1,6 @@
 """Faults of the links between brokers and clients."""
 
+from collections.abc import Collection
 from math import inf
 from typing import Any, ClassVar, Literal, TypeAlias, override
 
@@ -32,9 +33,9 @@ class BetweenSides(LinkFault, frozen=True):
     a: tuple[Endpoint, ...]
     b: tuple[Endpoint, ...]
 
-    def _describe_endpoints(self, *, oneway: bool = False) -> str:
+    def _describe_endpoints(self, controllers: Collection[int], *, oneway: bool = False) -> str:
         form = "from {} to {}" if oneway else "between {} and {}"
-        return form.format(named(self.a), named(self.b))
+        return form.format(named(self.a, controllers), named(self.b, controllers))
 
 
 class NetworkPartition(BetweenSides, frozen=True):
@@ -56,11 +57,11 @@ class NetworkPartition(BetweenSides, frozen=True):
         return Effect(cuts=Links(self.a, self.b))
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         if self.oneway:
-            return f"the link {self._describe_endpoints(oneway=True)} was cut in that direction"
+            return f"the link {self._describe_endpoints(controllers, oneway=True)} was cut in that direction"
         few, many = sorted((self.a, self.b), key=len)
-        return f"{named(few)} {'were' if len(few) > 1 or CLIENTS in few else 'was'} cut off from {named(many)}"
+        return f"{named(few, controllers)} {'were' if len(few) > 1 or CLIENTS in few else 'was'} cut off from {named(many, controllers)}"
 
 
 class SetLink(BetweenSides, frozen=True):
@@ -106,7 +107,7 @@ class SetLink(BetweenSides, frozen=True):
         return Effect(slows=Links(self.a, self.b), delay_s=delay_s, bandwidth=self.bandwidth, loss=self.loss)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         changes = []
         if self.latency is not None:
             bounds = self.latency if isinstance(self.latency, tuple) else (self.latency,)
@@ -118,7 +119,7 @@ class SetLink(BetweenSides, frozen=True):
         if self.bandwidth is not None:
             changes.append(f"{self.bandwidth:.0f} bytes a second")
         change = f"got {listed(changes)}" if changes else "was changed"
-        return f"the link {self._describe_endpoints(oneway=self.oneway)} {change}"
+        return f"the link {self._describe_endpoints(controllers, oneway=self.oneway)} {change}"
 
 
 class Disconnect(LinkFault, frozen=True):
@@ -151,7 +152,7 @@ class Disconnect(LinkFault, frozen=True):
         return Effect(disconnects=self.client, disconnects_from=self.broker, is_silent=self.how == "silent")
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         to = "" if self.broker is None else f" to broker {self.broker}"
         return f"the connections of {self.client}{to} were {_ENDED[self.how]}"
 
@@ -179,7 +180,7 @@ class DropIdle(LinkFault, frozen=True):
         return Effect(drops_idle_after_s=self.after)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return f"the network began to drop connections that are idle for {format_seconds(self.after)}"
 
 
@@ -200,7 +201,7 @@ class DropConnects(LinkFault, frozen=True):
         return Effect(refuses=self.endpoints, is_silent=True)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return f"connects of clients to broker {self.broker} began to get no answer"
 
 
@@ -215,7 +216,7 @@ class Heal(LinkFault, frozen=True):
         return Effect(heals_links=True)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return "all links were repaired"
 
 
@@ -226,8 +227,8 @@ class Reconnect(BetweenSides, frozen=True):
     needs_simulation = True
 
     @override
-    def __str__(self) -> str:
-        return f"the cut {self._describe_endpoints()} ended"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"the cut {self._describe_endpoints(controllers)} ended"
 
 
 class Reset(BetweenSides, frozen=True):
@@ -237,8 +238,8 @@ class Reset(BetweenSides, frozen=True):
     needs_simulation = True
 
     @override
-    def __str__(self) -> str:
-        return f"the connections {self._describe_endpoints()} were reset"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"the connections {self._describe_endpoints(controllers)} were reset"
 
 
 class Refuse(LinkFault, frozen=True):
@@ -250,6 +251,6 @@ class Refuse(LinkFault, frozen=True):
     refuse: bool = True
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         what = "refused new connections" if self.refuse else "accepted new connections again"
-        return f"{named(self.endpoints)} {what}"
+        return f"{named(self.endpoints, controllers)} {what}"

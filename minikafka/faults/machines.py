@@ -1,5 +1,6 @@
 """Faults of a broker's process or machine."""
 
+from collections.abc import Collection
 from typing import Any, Literal, TypeAlias, override
 
 from msgspec import structs
@@ -27,9 +28,8 @@ class BrokerFault(Fault, frozen=True):
     def _affected_host_or_disk(self, target: Any) -> Any:
         return (target.host if isinstance(self.broker, str) else target.broker)(self.broker)
 
-    @property
-    def _broker_name(self) -> str:
-        return named(self.endpoints)
+    def _name(self, controllers: Collection[int]) -> str:
+        return named(self.endpoints, controllers)
 
 
 class Stop(BrokerFault, frozen=True):
@@ -44,8 +44,8 @@ class Stop(BrokerFault, frozen=True):
         return Effect(stops=self.endpoints, is_orderly=True)
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} began to shut down"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} began to shut down"
 
 
 class Crash(BrokerFault, frozen=True):
@@ -69,8 +69,8 @@ class Crash(BrokerFault, frozen=True):
         return Effect(stops=self.endpoints, is_silent=is_power, loses_unflushed_data=is_power)
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} {'lost power' if self.mode == 'power' else 'was killed'}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} {'lost power' if self.mode == 'power' else 'was killed'}"
 
 
 class Restart(BrokerFault, frozen=True):
@@ -101,8 +101,8 @@ class Restart(BrokerFault, frozen=True):
         return Effect(starts=self.endpoints)
 
     @override
-    def __str__(self) -> str:
-        words = [f"{self._broker_name} was started again"]
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        words = [f"{self._name(controllers)} was started again"]
         if self.port is not None:
             words.append(f"on port {self.port}" if self.port else "on another port")
         if self.version is not None:
@@ -133,9 +133,9 @@ class Pause(BrokerFault, frozen=True):
         return Effect(stops=self.endpoints, is_frozen=True, is_silent=True)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         length = "" if self.seconds is None else f" for {format_seconds(self.seconds)}"
-        return f"{self._broker_name} was paused{length}"
+        return f"{self._name(controllers)} was paused{length}"
 
 
 class Resume(BrokerFault, frozen=True):
@@ -144,8 +144,8 @@ class Resume(BrokerFault, frozen=True):
     name = "resume"
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} continued"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} continued"
 
 
 class Isolate(BrokerFault, frozen=True):
@@ -160,8 +160,8 @@ class Isolate(BrokerFault, frozen=True):
         return Effect(isolates=self.endpoints)
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} was cut off from all other brokers"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} was cut off from all other brokers"
 
 
 class ReplaceDisk(BrokerFault, frozen=True):
@@ -175,8 +175,8 @@ class ReplaceDisk(BrokerFault, frozen=True):
         return Effect(wipes=self.endpoints)
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} got an empty disk"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} got an empty disk"
 
 
 class FreezeMetadata(BrokerFault, frozen=True):
@@ -191,8 +191,8 @@ class FreezeMetadata(BrokerFault, frozen=True):
         return Effect(freezes_metadata=self.endpoints)
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} began to send stale metadata"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} began to send stale metadata"
 
 
 class ThawMetadata(BrokerFault, frozen=True):
@@ -201,8 +201,8 @@ class ThawMetadata(BrokerFault, frozen=True):
     name = "thaw_metadata"
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} sent current metadata again"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} sent current metadata again"
 
 
 class RotateCertificate(BrokerFault, frozen=True):
@@ -229,9 +229,9 @@ class RotateCertificate(BrokerFault, frozen=True):
         return Effect(accepts=self.endpoints) if self.trusted and not self.expired else Effect(refuses=self.endpoints)
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         issuer = "" if self.trusted else " from an unknown authority"
-        return f"{self._broker_name} got {'an expired' if self.expired else 'a new'} certificate{issuer}"
+        return f"{self._name(controllers)} got {'an expired' if self.expired else 'a new'} certificate{issuer}"
 
 
 class ClockSkew(BrokerFault, frozen=True):
@@ -242,9 +242,9 @@ class ClockSkew(BrokerFault, frozen=True):
     seconds: float
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         how = f"{format_seconds(abs(self.seconds))} {'ahead' if self.seconds > 0 else 'back'}"
-        return f"the clock of {self._broker_name} was set {how if self.seconds else 'right'}"
+        return f"the clock of {self._name(controllers)} was set {how if self.seconds else 'right'}"
 
 
 class Busy(BrokerFault, frozen=True):
@@ -256,8 +256,8 @@ class Busy(BrokerFault, frozen=True):
     part: float = 0.05
 
     @override
-    def __str__(self) -> str:
-        return f"steps of {self._broker_name} took up to {format_seconds(self.seconds)}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"steps of {self._name(controllers)} took up to {format_seconds(self.seconds)}"
 
 
 class Signal(BrokerFault, frozen=True):
@@ -268,8 +268,8 @@ class Signal(BrokerFault, frozen=True):
     number: int
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} got signal {self.number}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} got signal {self.number}"
 
 
 class BrokerEvent(BrokerFault, frozen=True):
@@ -290,9 +290,9 @@ class Exit(BrokerEvent, frozen=True):
     name = "exit"
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         how = f"halted, because its disk failed: {self.reason}" if self.reason else "shut down"
-        return f"{self._broker_name} {how}"
+        return f"{self._name(controllers)} {how}"
 
 
 class FailedStart(BrokerEvent, frozen=True):
@@ -301,5 +301,5 @@ class FailedStart(BrokerEvent, frozen=True):
     name = "failed_start"
 
     @override
-    def __str__(self) -> str:
-        return f"{self._broker_name} could not start: {self.reason}"
+    def describe(self, controllers: Collection[int] = ()) -> str:
+        return f"{self._name(controllers)} could not start: {self.reason}"

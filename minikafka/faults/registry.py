@@ -1,5 +1,6 @@
 """Faults of the schema registry."""
 
+from collections.abc import Collection
 from typing import override
 
 from minikafka.faults.fault import Fault
@@ -19,7 +20,7 @@ class StopSchemaRegistry(RegistryFault, frozen=True):
     repair = "start_schema_registry"
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return "the schema registry was stopped"
 
 
@@ -29,7 +30,7 @@ class StartSchemaRegistry(RegistryFault, frozen=True):
     name = "start_schema_registry"
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return "the schema registry was started again"
 
 
@@ -49,7 +50,7 @@ class FailSchemaRegistry(RegistryFault, frozen=True):
     times: int | None = None
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         which = ""
         if self.times is not None:
             which = f" {self.times} request{'s' if self.times > 1 else ''}"
@@ -64,5 +65,5 @@ class HealSchemaRegistry(RegistryFault, frozen=True):
     name = "heal_schema_registry"
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return "the schema registry was repaired"

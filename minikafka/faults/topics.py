@@ -1,5 +1,6 @@
 """Changes of topics."""
 
+from collections.abc import Collection
 from typing import Any, override
 
 from msgspec import structs
@@ -31,7 +32,7 @@ class CreateTopic(TopicChange, frozen=True):
     config: dict[str, Any] | None = None
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return f"the topic {self.topic} was created"
 
 
@@ -41,7 +42,7 @@ class DeleteTopic(TopicChange, frozen=True):
     name = "delete_topic"
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         return f"the topic {self.topic} was deleted"
 
 
@@ -58,7 +59,7 @@ class Reassign(TopicChange, frozen=True):
         return Effect(reassigns=Move(self.topic, self.partition, self.replicas))
 
     @override
-    def __str__(self) -> str:
+    def describe(self, controllers: Collection[int] = ()) -> str:
         if self.replicas is None:
             return f"the reassignment of {self.topic}-{self.partition} was cancelled"
         return f"{self.topic}-{self.partition} was reassigned to {named(self.replicas)}"

@@ -1,23 +1,27 @@
 """Words for the descriptions of faults."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from minikafka.faults.effect import Endpoint
 
 _NAMED_MAX = 3
 
 
-def named(endpoints: Iterable[Endpoint]) -> str:
-    """Return brokers and clients in words.
+def named(endpoints: Iterable[Endpoint], controllers: Collection[int] = ()) -> str:
+    """Return brokers, dedicated `controllers` and clients in words.
 
     >>> named([3, "worker", 1])
     'brokers 1 and 3 and worker'
+    >>> named([4], controllers=[4, 5]), named([1, 5], controllers=[4, 5])
+    ('controller 4', 'nodes 1 and 5')
     """
     given = list(endpoints)
     brokers = sorted(endpoint for endpoint in given if not isinstance(endpoint, str))
     words = [endpoint for endpoint in given if isinstance(endpoint, str)]
     if brokers:
-        words.insert(0, f"broker{'s' if len(brokers) > 1 else ''} {listed(brokers)}")
+        roles = {node in controllers for node in brokers}
+        noun = "node" if len(roles) > 1 else "controller" if True in roles else "broker"
+        words.insert(0, f"{noun}{'s' if len(brokers) > 1 else ''} {listed(brokers)}")
     return listed(words)
 
 

@@ -8,7 +8,6 @@ from msgspec import to_builtins
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.overview import overview
-from minikafka.core.base.words import name_controllers
 from minikafka.core.metadata.image_parts import TopicImage
 from minikafka.core.metadata.names import is_internal_topic
 
@@ -78,7 +77,7 @@ def read_cluster_state(brokers: Brokers) -> ClusterState:
         "voters": [voter.voter_id for voter in brokers.view.voter_set() or ()],
         "cuts": [list(link) for link in hosting.severed_links()],
         "network_faults": [
-            {**to_builtins(fault), "name": fault.name, "text": name_controllers(str(fault), brokers.controller_ids)}
+            {**to_builtins(fault), "name": fault.name, "text": fault.describe(brokers.controller_ids)}
             for fault in link_faults
         ],
     }

@@ -12,7 +12,7 @@ from minikafka.cluster.overview import broker_condition, overview
 from minikafka.cluster.views.fault_events import FaultInjected, RuleFired
 from minikafka.core.base import events
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import escape_control_characters, name_controllers
+from minikafka.core.base.words import escape_control_characters
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_events import describe_new_partition
 from minikafka.http.changes import Event
@@ -71,7 +71,7 @@ class HistoryTranslator:
             return
         fields = to_builtins(fault)
         fields.pop("config", None)  # the values may be passwords
-        text = name_controllers(str(fault), event.controllers)
+        text = fault.describe(event.controllers)
         yield (
             event.kind if isinstance(fault, faults.LinkFault) else _INJECTION,
             {**fields, "name": fault.name, "text": text, "victim": event.broker, "roles": event.roles},

@@ -87,7 +87,7 @@ class RecordSchemas:
             except NoJson as error:
                 raise bad_request(f"with a schema, the {part} must be JSON: {error}") from None
             except SchemaMismatch as error:
-                reason = str(error).replace("--native-json", "native_json")
+                reason = error.describe(to_native="add native_json", from_native="leave out native_json")
                 raise bad_request(f"the {part} does not fit {stored.subject}: {reason}") from None
             except (ValueError, RegistryError) as error:
                 raise bad_request(f"cannot encode the {part}: {error}") from None

@@ -4,7 +4,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from minikafka.pytest_plugin.marker import INVALID_MARKER
+from minikafka.pytest_plugin.marker import problem_of
 from minikafka.pytest_plugin.options import parse_name_value_setting
 from minikafka.pytest_plugin.shared_cluster import session_cluster
 lazy from minikafka.cluster.runtime.system_threads import hide_new_threads_from_gevent
@@ -26,8 +26,7 @@ def get_or_start_cluster_for_kafka_env(config: pytest.Config) -> Cluster:
         try:
             cluster = stack.enter_context(session_cluster(config, {}))
         except (pytest.fail.Exception, pytest.skip.Exception, OSError, ValueError) as error:
-            problem = str(error).removeprefix(INVALID_MARKER)
-            raise pytest.UsageError(f"no cluster for kafka_env and kafka_options: {problem}") from None
+            raise pytest.UsageError(f"no cluster for kafka_env and kafka_options: {problem_of(error)}") from None
         patch = stack.enter_context(pytest.MonkeyPatch.context())
         for name, text in variables.items():
             patch.setenv(name, _fill_placeholders(text, cluster))

@@ -11,13 +11,20 @@ lazy from minikafka.cluster import initial_topics
 lazy from minikafka.cluster.initial_topics import Topics
 lazy from minikafka.cluster.sync import Cluster
 
-INVALID_MARKER = "invalid pytest.mark.kafka: "
+_PROBLEM = "_minikafka_problem"
 
 
 def invalid_marker_error(problem: str) -> BaseException:
     """Return the failure of a test whose marker is invalid."""
     # Without a traceback: the cause is in the test's marker.
-    return pytest.fail.Exception(INVALID_MARKER + problem, pytrace=False)
+    error = pytest.fail.Exception(f"invalid pytest.mark.kafka: {problem}", pytrace=False)
+    vars(error)[_PROBLEM] = problem
+    return error
+
+
+def problem_of(error: BaseException) -> str:
+    """Return the text of an error for options that may come from elsewhere than a marker."""
+    return str(vars(error).get(_PROBLEM, error))
 
 
 def read_marker_options_and_topics(node: pytest.Item) -> tuple[dict[str, Any], Topics]:

@@ -91,7 +91,8 @@ def build_payload_encoder(
             raise SchemaMismatch("it is nested too deeply, or has too many values") from None
         except Exception as error:  # each library has errors of its own
             why = str(getattr(error, "message", error)).strip().partition("\n")[0]
-            raise SchemaMismatch(why if len(why) <= _REASON_MAX else f"{why[:_REASON_MAX]}…") from error
+            why = why if len(why) <= _REASON_MAX else f"{why[:_REASON_MAX]}…"
+            raise SchemaMismatch(why, error.other_form if isinstance(error, SchemaMismatch) else None) from error
 
     return encode
 

@@ -12,7 +12,7 @@ from decimal import Decimal
 from io import BytesIO
 from itertools import accumulate
 from struct import pack, unpack
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -28,15 +28,40 @@ _DIGITS_MAX = sys.int_info.default_max_str_digits
 _ALL_BUT_BRACKETS = re.compile(r'"(?>(?:[^"\\]++|\\.)*)"?|[^"\[\]{}]++', re.DOTALL)
 
 
+class OtherForm(NamedTuple):
+    """The fix for a value that may be written in the other form of JSON. Each interface has its own option for that.
+
+    Args:
+        condition: the beginning of the advice, such as "for a number".
+    """
+
+    condition: str
+    is_native: bool
+
+
+NUMBER_AS_SUCH = OtherForm("for a number", is_native=False)
+_BYTES_OF_DECIMALS = OtherForm("if the input has the bytes of its decimals", is_native=True)
+
+
 class SchemaMismatch(ValueError):
     """A value does not fit its schema."""
+
+    def __init__(self, problem: str, other_form: OtherForm | None = None) -> None:
+        super().__init__(problem)
+        self.other_form = other_form
+
+    def describe(self, *, to_native: str, from_native: str = "") -> str:
+        """Return the problem, with the instruction of the caller's interface if the other form may fit."""
+        if (form := self.other_form) is None:
+            return str(self)
+        return f"{self}; {form.condition}, {to_native if form.is_native else from_native}"
 
 
 class NestedTooDeeply(ValueError):
     """A value has too many levels. Unlike after a `SchemaMismatch`, no other branch of a union is tried."""
 
 
-def mismatch_error(path: object, expected: str, value: Any, fix: str = "") -> SchemaMismatch:
+def mismatch_error(path: object, expected: str, value: Any, fix: str | OtherForm = "") -> SchemaMismatch:
     """Return the error for a field whose value is not what its schema expects.
 
     Args:
@@ -44,12 +69,15 @@ def mismatch_error(path: object, expected: str, value: Any, fix: str = "") -> Sc
     """
     shown = str(value) if isinstance(value, Decimal) else json.dumps(value, ensure_ascii=False, default=float)
     shown = shown[:60].encode(errors="backslashreplace").decode()  # it may contain half of a surrogate pair
-    return SchemaMismatch(f"{path} must be {expected}, not {shown}" + (fix and f"; {fix}"))
+    problem = f"{path} must be {expected}, not {shown}"
+    return (
+        SchemaMismatch(problem, fix) if isinstance(fix, OtherForm) else SchemaMismatch(problem + (fix and f"; {fix}"))
+    )
 
 
 def text_for_decimal_error(path: object, value: Any) -> SchemaMismatch:
     """Return the error for a decimal that is not a number, and so may be an amount or the bytes of another one."""
-    fix = "if the input has the bytes of its decimals, add --native-json" if isinstance(value, str | dict) else ""
+    fix = _BYTES_OF_DECIMALS if isinstance(value, str | dict) else ""
     return mismatch_error(path, "a number without quotes", value, fix)
 
 

@@ -4,7 +4,7 @@ Each check gets the simulation and returns the first problem as text, or None.
 """
 
 from collections.abc import Callable, Iterator
-from functools import partial
+from functools import partial, update_wrapper
 
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState, Record
@@ -19,7 +19,22 @@ lazy from minikafka.sim.simulation import Simulation
 type UserCheck = Callable[[Simulation], str | None]
 
 
-def no_acked_lost(simulation: Simulation) -> str | None:
+class BuiltInCheck:
+    """A `UserCheck` whose problems have a subject, which `Simulation.check` gets from `find`."""
+
+    __name__: str
+
+    def __init__(self, find: Callable[[Simulation], Problem | None]) -> None:
+        self.find = find
+        update_wrapper(self, find)
+
+    def __call__(self, simulation: Simulation) -> str | None:
+        """Return the first problem as text, or None."""
+        return None if (problem := self.find(simulation)) is None else problem.text
+
+
+@BuiltInCheck
+def no_acked_lost(simulation: Simulation) -> Problem | None:
     """Check that no record that a broker has acknowledged, with acks=1 or acks=all, is lost.
 
     A loss fails the check even if the settings permit it, as they do for an unclean election. If your
@@ -39,7 +54,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     return next((_describe_unreadable(*found) for found in missing), None)
 
 
-def find_forbidden_loss(simulation: Simulation) -> str | None:
+def find_forbidden_loss(simulation: Simulation) -> Problem | None:
     """Return the first record acknowledged with acks=all that is gone, although the settings forbid that."""
     for topic in _topic_names(simulation):
         models = _partition_models(simulation, topic)
@@ -73,7 +88,8 @@ def _unreadable_records(simulation: Simulation, topic: str) -> Iterator[tuple[Re
             yield record, position in stored_values
 
 
-def no_duplicates(simulation: Simulation) -> str | None:
+@BuiltInCheck
+def no_duplicates(simulation: Simulation) -> Problem | None:
     """Check that no two records of a partition have the same key, value and timestamp."""
     for topic in _topic_names(simulation):
         seen: dict[object, int] = {}
@@ -86,7 +102,8 @@ def no_duplicates(simulation: Simulation) -> str | None:
     return None
 
 
-def offsets_monotonic(simulation: Simulation) -> str | None:
+@BuiltInCheck
+def offsets_monotonic(simulation: Simulation) -> Problem | None:
     """Check that offsets have no gaps, and that no offset was acknowledged for two records.
 
     Gaps are allowed in compacted topics, for transaction markers, and for damaged records that

@@ -1,14 +1,13 @@
 """The text of a failed run: the error in one sentence, then the events that led to it."""
 
 import traceback
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from functools import partial
 from types import TracebackType
 
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
-from minikafka.core.base.words import name_controllers
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.acked_losses import AckedLoss, first_acked_loss
@@ -20,7 +19,7 @@ from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
-from minikafka.sim.stories.standstill import NONE_WORKS, WORKS
+from minikafka.sim.stories.standstill import ClusterProblem, find_cluster_problems
 from minikafka.sim.stories.story import describe_relevant_steps
 from minikafka.sim.stories.verdict_sentences import summarize_violation
 
@@ -52,7 +51,7 @@ class FailedRun:
         self.recorder = recorder
         self.details = ""
         self.loss: AckedLoss | None = None
-        self._standstill: list[str] = []
+        self._standstill: list[ClusterProblem] = []
         self._down: list[BrokerId] = []
 
     def capture_loss(self) -> None:
@@ -66,7 +65,7 @@ class FailedRun:
         self._application_problems = self._applications.describe_problems()
         if not brokers_of(simulation.cluster).is_closed:
             self.capture_loss()
-        self._standstill = simulation.standstill()
+        self._standstill = find_cluster_problems(simulation)
         self._down = [broker.id for broker in simulation.brokers if broker.trouble is not None]
         try:
             status = simulation.cluster.status()
@@ -76,14 +75,8 @@ class FailedRun:
 
     def summarize_error(self, error: BaseException) -> str:
         """Return what went wrong, in one line."""
-        sentence = one_line_error_summary(error)
-        if not isinstance(error, Violation):
-            return sentence
-        sentence = name_controllers(sentence, brokers_of(self.simulation.cluster).controller_ids)
-        if NONE_WORKS in self._standstill:
-            rule = f" ({error.name})"
-            return f"{sentence.removesuffix(rule)}, because {NONE_WORKS}{rule}"
-        return sentence
+        reason = next((each.text for each in self._standstill if each.kind == "no-broker"), "")
+        return one_line_error_summary(error, brokers_of(self.simulation.cluster).controller_ids, reason)
 
     def format_failure_report(self, error: BaseException) -> str:
         """Return the sentence of an error, or its traceback, and then the story."""
@@ -115,17 +108,16 @@ class FailedRun:
             offset = loss.record.offset
             text = f"{loss.partition}@{offset} was acknowledged (acks={loss.acks}), and is gone"
             return self._describe_events_about(Subject(loss.partition, offset), [str(loss.event), text])
-        is_explained = any(line in str(error) for line in self._standstill)
+        is_explained = any(each.text in str(error) for each in self._standstill)
         return self._describe_events_about(Subject(), [] if is_explained else self._reasons_for_no_progress())
 
     def _reasons_for_no_progress(self) -> list[str]:
         """Return why the cluster is stuck, except for broker faults that the story shows."""
-        brokers = brokers_of(self.simulation.cluster)
-        in_story = [f"{brokers.name_of(broker)} " for broker in self._down if self.recorder is not None]
+        in_story = () if self.recorder is None else self._down
         reasons = [
-            line
-            for line in self._standstill
-            if line not in (WORKS, NONE_WORKS) and not line.startswith(tuple(in_story))
+            each.text
+            for each in self._standstill
+            if each.kind not in ("none", "no-broker") and each.node not in in_story
         ]
         return reasons[:_REASONS_MAX]
 
@@ -134,10 +126,11 @@ class FailedRun:
     ) -> list[str]:
         steps = () if self.recorder is None else self.recorder.steps
         down = self._down if is_cluster_stuck else ()
-        lines = describe_relevant_steps(
-            steps, subject, closing_lines, down=down, names=dict(self._record_display_names(subject))
+        names, controllers = (
+            dict(self._record_display_names(subject)),
+            brokers_of(self.simulation.cluster).controller_ids,
         )
-        return [name_controllers(line, brokers_of(self.simulation.cluster).controller_ids) for line in lines]
+        return describe_relevant_steps(steps, subject, closing_lines, down=down, names=names, controllers=controllers)
 
     def _record_display_names(self, subject: Subject) -> Iterator[tuple[tuple[TopicPartition, Offset], str]]:
         """Yield the value of the subject's record as its name, if the value is short text."""
@@ -176,10 +169,10 @@ def _read_value_at(log: PartitionLog, offset: Offset) -> list[bytes]:
     return [bytes(record.value or b"") for record in records if record.offset == offset]
 
 
-def one_line_error_summary(error: BaseException) -> str:
-    """Return what went wrong, in one line."""
+def one_line_error_summary(error: BaseException, controllers: Collection[int] = (), reason: str = "") -> str:
+    """Return what went wrong, in one line. `summarize_violation` describes the other arguments."""
     if isinstance(error, Violation):
-        return escape_unprintable(summarize_violation(error.name, error.text, error.subject))
+        return escape_unprintable(summarize_violation(error.name, error.text, error.subject, controllers, reason))
     first = escape_unprintable(str(error)).partition("\n")[0]
     return f"{type(error).__name__}: {first}" if first else type(error).__name__
 

@@ -26,12 +26,11 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.conditions import async_predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import name_controllers
 from minikafka.core.config.keys import ConfigInput
 from minikafka.core.config.values import BrokerConfig
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CrashMode, ElectLeader, FailedStart, Fault, Restart, Stop
-from minikafka.sim.checks import UserCheck, require_model_image
+from minikafka.sim.checks import BuiltInCheck, UserCheck, require_model_image
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import NS, Host
 from minikafka.sim.engine.loop import SimLoop
@@ -47,7 +46,7 @@ from minikafka.sim.rules.invariants import Invariants, ResponseEvent, Violation
 from minikafka.sim.rules.subjects import Problem, Subject
 from minikafka.sim.rules.wire_order import ResponseOrderChecker
 from minikafka.sim.sim_hosting import SimHosting
-from minikafka.sim.stories.standstill import describe_cluster_problems
+from minikafka.sim.stories.standstill import find_cluster_problems
 from minikafka.sim.usual_address import route_to_cluster
 
 assert ALL_RULES, "their import registers them"
@@ -416,9 +415,7 @@ class Simulation:
 
     def standstill(self) -> list[str]:
         """Return the cluster's current problems, one per line."""
-        troubles = {broker.id: broker.trouble for broker in self._brokers.values()}
-        lines = describe_cluster_problems(troubles, self.invariants.model, self.hosting.severed_links())
-        return [name_controllers(line, brokers_of(self.cluster).controller_ids) for line in lines]
+        return [each.text for each in find_cluster_problems(self)]
 
     # --- records and checks ------------------------------------------------------------------
 
@@ -528,7 +525,7 @@ class Simulation:
         self._found = {}
         try:
             for function in checks:
-                text = function(self)
+                text = function.find(self) if isinstance(function, BuiltInCheck) else function(self)
                 if isawaitable(text):
                     raise TypeError(f"{function.__name__} must be a plain function, not `async def`")
                 if text is not None:
@@ -571,7 +568,6 @@ class Simulation:
             if unmet is None:
                 return
             name, text = unmet
-            # The text carries its subject.
             subject = text.subject if isinstance(text, Problem) else None
             self.violated(name, f"{text}, after {timeout:g} s of waiting", subject)
             raise

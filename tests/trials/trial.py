@@ -25,12 +25,12 @@ from minikafka.core.config.keys import ConfigInput
 from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.leadership import all_partitions
-from minikafka.sim.checks import find_forbidden_loss, offsets_monotonic
+from minikafka.sim.checks import BuiltInCheck, find_forbidden_loss, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.model.log_chains import BatchHashChain, Entry
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.invariants import Violation
-from minikafka.sim.rules.subjects import Subject
+from minikafka.sim.rules.subjects import Problem, Subject
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import run_scenario, warm_up_simulator
 from minikafka.sim.simulation import BrokerHost, Simulation
@@ -548,7 +548,8 @@ class Trial:
     async def _run_final_checks(self, upkeep: UpkeepWorkload | None) -> None:
         """Check the logs, then the history of the clients, then the expiry of old data."""
 
-        def no_acked_lost(simulation: Simulation) -> str | None:
+        @BuiltInCheck
+        def no_acked_lost(simulation: Simulation) -> Problem | None:
             """Accept the losses that a profile permits. A violation gets this function's name."""
             return find_forbidden_loss(simulation)
 

@@ -1,6 +1,6 @@
 """FaultRule: which requests of clients go wrong, how, and how often."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import KW_ONLY, dataclass, field
 from typing import override
 
@@ -129,14 +129,18 @@ class FaultRule:
     @override
     def __repr__(self) -> str:
         """Return the rule as it is written, without the arguments that are not given."""
+        return self.format_call("FaultRule")
+
+    def format_call(self, function: str, implied: Collection[str] = ()) -> str:
+        """Return the call of a function that adds this rule, without the arguments that the function implies."""
         shown = [repr(self.key.pascal_case_name)] if self.key is not None else []
         if self.code is not None:
             shown.append(f"error={self.code.name!r}")
         for name in self.__dataclass_fields__:
             value = getattr(self, name)
-            if name not in ("api", "error", "key", "code") and _is_option_set(value):
+            if name not in ("api", "error", "key", "code", *implied) and _is_option_set(value):
                 shown.append(f"{name}={value!r}")
-        return f"FaultRule({', '.join(shown)})"
+        return f"{function}({', '.join(shown)})"
 
 
 def _is_option_set(value: object) -> bool:

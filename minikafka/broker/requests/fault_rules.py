@@ -65,9 +65,8 @@ class ActiveFault:
 
     def explain_unfired(self) -> str:
         """Return the message for a test that has ended while `must_fire` is true."""
-        call = repr(self.rule).replace("FaultRule", "fail_next", 1)
-        if self.rule.drop:
-            call = call.replace("fail_next", "lose_response", 1).replace(", drop=True", "").replace(", after=True", "")
+        rule = self.rule
+        call = rule.format_call("lose_response", ("drop", "after")) if rule.drop else rule.format_call("fail_next")
         return (
             f"{call} never fired, so the test has not met this fault. Check its arguments, and let the client send "
             "a matching request after the call. If the fault need not fire, call remove() on the result of the call."

@@ -98,7 +98,7 @@ def _encode_record(record: InputRecord, encoders: Mapping[str, tuple[int, Encode
             'write for example --input \'{"id": "{id}", "cents": {n}}\''
         ) from error
     except SchemaMismatch as error:
-        reason = str(error).replace("add --native-json", "convert them to numbers")  # `check` has no such option
+        reason = error.describe(to_native="convert them to numbers")  # `check` never reads the native form
         raise CheckImpossible(
             f"the input {shown} does not fit the schema of {record.topic} ({reason}): "
             "give --input a template with the fields of the schema"

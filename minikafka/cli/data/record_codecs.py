@@ -80,7 +80,8 @@ class LineEncoder:
         except NoJson as error:
             raise ValueError(f"the {part} is not valid JSON ({error}); a schema needs JSON on one line") from None
         except SchemaMismatch as error:
-            raise ValueError(f"the {part} does not fit its schema: {error}") from None
+            reason = error.describe(to_native="add --native-json", from_native="leave out --native-json")
+            raise ValueError(f"the {part} does not fit its schema: {reason}") from None
 
 
 async def _load_encoder(

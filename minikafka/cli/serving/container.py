@@ -16,7 +16,7 @@ from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, translat
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.core.base.addresses import format_host_port, host_for_clients
 from minikafka.core.config.listeners import client_listeners, controller_listener
-from minikafka.core.config.names import unknown_configs_with_suggestions
+from minikafka.core.config.names import unknown_configs
 from minikafka.core.config.unused import configs_without_effect
 from minikafka.harness.image_variables import ImageSettings, parse_container_environment
 lazy from minikafka.cli.serving.broker_command import run_broker
@@ -67,8 +67,7 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
 
 def _warn_about_single_broker(image: ImageSettings) -> None:
     """Write a note if only variables without another effect, such as those of Kubernetes, choose one broker."""
-    unknown = [text.partition(" ")[0] for text in unknown_configs_with_suggestions(image.config)]
-    if image.config and image.config.keys() <= {*unknown, *configs_without_effect(image.config)}:
+    if image.config and image.config.keys() <= {*unknown_configs(image.config), *configs_without_effect(image.config)}:
         note = (
             "this cluster has one broker instead of three, because KAFKA_* variables are set; "
             "for three, unset them (in Kubernetes, with enableServiceLinks: false)"

@@ -116,7 +116,7 @@ def warn_about_unused_settings(command: str, config: Mapping[str, str], extra_un
         extra_unused_names: settings that have no effect for this command.
     """
     names = [*extra_unused_names, *configs_without_effect(config)]
-    names += [text for text in unknown_configs_with_suggestions(config) if text.partition(" ")[0] not in names]
+    names += unknown_configs_with_suggestions([name for name in config if name not in names])
     if names:
         listed = ", ".join(dict.fromkeys(names))
         show_warnings(command, [f"these settings have no effect: {listed}"])

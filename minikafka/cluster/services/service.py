@@ -5,7 +5,7 @@ from contextlib import suppress
 from typing import Self, override
 
 from minikafka.cluster.open_services import before_kill, first_failure, is_open
-from minikafka.cluster.polling import ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
+from minikafka.cluster.polling import ServiceFailed, hide_frames_of_failed_wait, is_failed_wait, timeout_of_wait
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import monotonic_s
 from minikafka.cluster.runtime.system_threads import Latch, is_own_thread
@@ -263,7 +263,7 @@ class AsyncService:
     def _timeout_error(self, timeout_s: float, problem: str) -> TimeoutError:
         supervisor = self._supervisor
         output = supervisor.describe_output(supervisor.process)
-        return TimeoutError(f"timed out after {timeout_s:g} s: the service {supervisor.name} {problem}{output}")
+        return timeout_of_wait(timeout_s, f"the service {supervisor.name} {problem}{output}")
 
 
 class Service:

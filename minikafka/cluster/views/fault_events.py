@@ -7,7 +7,7 @@ from typing import override
 from minikafka import faults
 from minikafka.core.base.events import Event, NodeEvent
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import format_count, format_list
+from minikafka.core.base.words import format_count, format_list, name_controller_role, name_node
 from minikafka.core.metadata.names import is_internal_topic
 lazy from minikafka.broker.event_history import EventHistory
 lazy from minikafka.broker.requests.fault_rule import FaultRule
@@ -53,7 +53,10 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
     @property
     def roles(self) -> str:
         """The roles of the victim in words; empty if it had none."""
-        roles = ["the controller"] if self.was_controller else []
+        return self._list_roles("the controller")
+
+    def _list_roles(self, controller_role: str) -> str:
+        roles = [controller_role] if self.was_controller else []
         if self.led:
             roles.append(f"the leader of {_name_some(self.led, 'more partition')}")
         coordinated = [f"group {name}" for name in self.groups]
@@ -64,12 +67,19 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
 
     @override
     def _describe(self) -> str:
-        text = str(self.fault)
-        roles = self.roles
+        text = self.fault.describe(self.controllers)
+        roles = self._list_roles(name_controller_role(self.controllers))
         if not roles:
             return text
-        victim = f"broker {self.broker}"
-        return f"{text}; {'it' if text.startswith(f'{victim} ') else victim} was {roles}"
+        victim = "it" if _is_subject(self.broker, self.fault) else name_node(self.broker, self.controllers)
+        return f"{text}; {victim} was {roles}"
+
+
+def _is_subject(victim: int | None, fault: faults.Fault) -> bool:
+    """Return True if the description of a fault is about the victim, and not about a link."""
+    if isinstance(fault, faults.NetworkPartition):
+        return not fault.oneway and min(fault.a, fault.b, key=len) == (victim,)
+    return not isinstance(fault, faults.LinkFault)
 
 
 class RuleFired(Event, frozen=True, kw_only=True):

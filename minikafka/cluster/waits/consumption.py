@@ -79,7 +79,7 @@ class Consumption:
         self._name = name
         self._topics = topics
 
-    def __call__(self) -> str | None:
+    def __call__(self) -> str | Unfinished | None:
         """Return None if the wait is over, or else what is missing."""
         work = self._read_work(self._name, self._topics)
         group, name = work.group, self._name
@@ -101,7 +101,7 @@ class Consumption:
             return f"group {name!r} has no partitions and has committed nothing ({group.state})"
         return None
 
-    def _describe_unconsumed_partitions(self, work: GroupWork) -> str | None:
+    def _describe_unconsumed_partitions(self, work: GroupWork) -> str | Unfinished | None:
         self._finder.reset_ranges_and_read_budget()
         behind, never_committed = {}, []
         for partition, offset in work.group.offsets.items():
@@ -144,10 +144,10 @@ def _describe_namesakes(work: GroupWork, behind: Iterable[TopicPartition]) -> st
     )
 
 
-def _describe_missed(misses: GroupMisses, unconsumed: str | None) -> str:
+def _describe_missed(misses: GroupMisses, unconsumed: str | Unfinished | None) -> str:
     """Return the message for the first cause of missed records, with its advice."""
     name, missed = misses.name, misses.certain
-    rest = "" if unconsumed is None or isinstance(unconsumed, Unfinished) else f". Besides, {unconsumed}"
+    rest = f". Besides, {unconsumed}" if isinstance(unconsumed, str) else ""
     if not missed:
         return f"{misses.describe_uncertainty()}{rest}"
     first = missed[0]

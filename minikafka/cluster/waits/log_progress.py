@@ -83,7 +83,7 @@ class RecordsCondition:
         self._cursors: dict[int, _Cursor] = {}
         self._read_bytes = 0
 
-    def __call__(self) -> str | None:
+    def __call__(self) -> str | Unfinished | None:
         """Count the new records; return None if there are enough."""
         self._update_cursors()
         cursors = self._cursors.values()
@@ -159,7 +159,7 @@ class MatchingRecordsCondition(RecordsCondition):
         self._run_read = run_read
 
     @override
-    def __call__(self) -> str | None:
+    def __call__(self) -> str | Unfinished | None:
         """Test the new records; return None if enough of them match."""
         matches = self._count_matches(_MATCH_BYTES)
         if matches >= self._count and self._unread_offset_count():

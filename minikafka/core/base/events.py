@@ -19,7 +19,8 @@ from minikafka.core.base.words import (
     format_list,
     format_member,
     format_offsets,
-    name_controllers,
+    name_controller_role,
+    name_node,
 )
 
 
@@ -82,10 +83,6 @@ class NodeEvent(Event, frozen=True, kw_only=True):
 
     controllers: tuple[BrokerId, ...] = ()
 
-    @override
-    def __str__(self) -> str:
-        return name_controllers(super().__str__(), self.controllers)
-
 
 class BrokerChanged(NodeEvent, frozen=True, kw_only=True):
     """A broker registered, was fenced or unfenced, or has shut down.
@@ -108,7 +105,9 @@ class BrokerChanged(NodeEvent, frozen=True, kw_only=True):
 
     @override
     def _describe(self) -> str:
-        return f"broker {self.broker} {reasons.describe_broker_change(self.reason, self.silence_ms)}"
+        return (
+            f"{name_node(self.broker, self.controllers)} {reasons.describe_broker_change(self.reason, self.silence_ms)}"
+        )
 
 
 class ControllerChanged(NodeEvent, frozen=True, kw_only=True):
@@ -127,9 +126,10 @@ class ControllerChanged(NodeEvent, frozen=True, kw_only=True):
 
     @override
     def _describe(self) -> str:
-        change = f"broker {self.broker} became the controller (epoch {self.epoch})"
+        role = name_controller_role(self.controllers)
+        change = f"{name_node(self.broker, self.controllers)} became {role} (epoch {self.epoch})"
         if self.broker is None:
-            change = f"broker {self.previous} is no longer the controller"
+            change = f"{name_node(self.previous, self.controllers)} is no longer {role}"
         cause = reasons.describe_controller_cause(self.reason)
         return f"{change}: {cause}" if cause else change
 

@@ -6,7 +6,6 @@ from collections.abc import Collection, Iterable, Sequence
 # All control characters but the tab, those that change the direction of text, and surrogates.
 _CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]"
 _CLASSIC_MEMBER_ID = r".*[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
-_NODES = re.compile(r"\bbroker(s?) ((?:\d+, )*\d+(?: and \d+)?)")
 _NAMED_MAX = 2
 _WORD_CHARACTERS_MAX = 500
 _MESSAGE_CHARACTERS_MAX = 4_000
@@ -112,17 +111,11 @@ def shorten_message(text: str) -> str:
     return f"{text[:400]}…{text[-400:]}" if len(text) > _MESSAGE_CHARACTERS_MAX else text
 
 
-def name_controllers(text: str, controller_ids: Collection[int]) -> str:
-    """Correct a sentence that calls every node a broker.
+def name_node(node: int | None, controllers: Collection[int]) -> str:
+    """Return `broker 1`, or `controller 4` for one of the dedicated `controllers`."""
+    return f"{'controller' if node in controllers else 'broker'} {node}"
 
-    >>> name_controllers("broker 4 was cut off from brokers 1 and 5; it was the controller", [4, 5])
-    'controller 4 was cut off from nodes 1 and 5; it was the active controller'
-    """
 
-    def name(match: re.Match[str]) -> str:
-        roles = {int(node) in controller_ids for node in re.findall(r"\d+", match[2])}
-        return f"{'node' if len(roles) > 1 else 'controller' if True in roles else 'broker'}{match[1]} {match[2]}"
-
-    if not controller_ids:
-        return text
-    return re.sub(r"(was|became|no longer) the controller", r"\1 the active controller", _NODES.sub(name, text))
+def name_controller_role(controllers: Collection[int]) -> str:
+    """Return the words for the leader of the metadata quorum, which must differ from those for dedicated `controllers`."""
+    return "the active controller" if controllers else "the controller"

@@ -60,6 +60,11 @@ _OF_CLIENTS = """acks allow.auto.create.topics auto.commit.interval.ms auto.offs
     transactional.id value.deserializer value.serializer"""
 
 
+def unknown_configs(names: Iterable[str]) -> list[str]:
+    """Return the names that are not Kafka broker configs."""
+    return [name for name in names if not (is_broker_config(name) or name.startswith("config.providers."))]
+
+
 def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
     """Return the names that are not Kafka broker configs, each with the nearest known name.
 
@@ -69,9 +74,7 @@ def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
     ['leader.replication.throttled.rate (only a running broker accepts it)']
     """
     unknown = []
-    for name in names:
-        if is_broker_config(name) or name.startswith("config.providers."):
-            continue
+    for name in unknown_configs(names):
         if name in DYNAMIC_KEYS:
             unknown.append(f"{name} (only a running broker accepts it)")
             continue

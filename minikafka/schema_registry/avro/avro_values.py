@@ -26,8 +26,10 @@ from minikafka.schema_registry.avro.avro_types import AvroType
 from minikafka.schema_registry.record_values import (
     EXPONENT_MAX,
     NOT_FINITE,
+    NUMBER_AS_SUCH,
     NUMERAL,
     ByteReader,
+    OtherForm,
     SchemaMismatch,
     check_nesting,
     convert_to_float,
@@ -94,7 +96,7 @@ class _Place(msgspec.Struct, gc=False):
     """
 
     form: Literal["default form", "native form", "schema's default"]
-    choices: dict[tuple[AvroType, int], bytes | str]
+    choices: dict[tuple[AvroType, int], bytes | SchemaMismatch]
     levels: int = 0
     outer: _Place | None = None
     step: str | int = ""
@@ -280,7 +282,7 @@ def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
         return VARINTS[index] + _encode(union.parts[index], inner, place)
     elif place.form == "native form" and value is not None:
         expected = f"an object whose only key is the name of a branch ({', '.join(branches.by_name)})"
-        raise mismatch_error(place, expected, value, "for bare values, leave out --native-json")
+        raise mismatch_error(place, expected, value, OtherForm("for bare values", is_native=False))
     else:
         indexes = _possible_branches(union, branches, value)
     must_be_unique = len(indexes) > 1 and isinstance(value, dict) and place.form == "default form"
@@ -291,7 +293,7 @@ def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
             try:
                 data = VARINTS[index] + _encode(union.parts[index], value, place)
             except SchemaMismatch as error:
-                errors.append(str(error))
+                errors.append(error)
                 continue
             if not must_be_unique:
                 return data
@@ -299,15 +301,19 @@ def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
         result = data if len(fits) == 1 else _explain_refusal(union, value, place, list(fits), errors)
         if must_be_unique:
             place.choices[union, id(value)] = result
-    if isinstance(result, str):
-        raise SchemaMismatch(result)
+    if isinstance(result, SchemaMismatch):
+        raise result.with_traceback(None)
     return result
 
 
-def _explain_refusal(union: AvroType, value: Any, place: _Place, fitting: Sequence[str], errors: Sequence[str]) -> str:
+def _explain_refusal(
+    union: AvroType, value: Any, place: _Place, fitting: Sequence[str], errors: Sequence[SchemaMismatch]
+) -> SchemaMismatch:
     """Return why a bare value has no branch, given the names of those that it fits and the errors of others."""
     if fitting:
-        return f'{place} fits both {fitting[0]} and {fitting[1]}; name its branch, as in {{"{fitting[0]}": ...}}'
+        return SchemaMismatch(
+            f'{place} fits both {fitting[0]} and {fitting[1]}; name its branch, as in {{"{fitting[0]}": ...}}'
+        )
     if errors and place.form != "schema's default":
         return errors[0]
     meant = [branch for branch in union.parts if branch.kind != "null"]
@@ -317,9 +323,9 @@ def _explain_refusal(union: AvroType, value: Any, place: _Place, fitting: Sequen
         if len(meant) == 1 and value is not None:
             _encode(meant[0], value, place)
     except SchemaMismatch as error:
-        return str(error)
+        return error
     names = " or ".join(branch.name_or_kind for branch in union.parts)
-    return str(mismatch_error(place, f"of type {names}", value))
+    return mismatch_error(place, f"of type {names}", value)
 
 
 def name_branch_if_needed(union: AvroType, index: int, value: Any) -> Any:
@@ -475,7 +481,7 @@ def _encode_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
     is_fixed = avro_type.kind == "fixed"
     if not isinstance(value, str) or (is_fixed and len(value) != avro_type.size) or max(value, default="") > "\xff":
         size_text = f"{avro_type.size} " if is_fixed else ""
-        fix = "for a number, leave out --native-json" if is_decimal and is_number(value) else ""
+        fix = NUMBER_AS_SUCH if is_decimal and is_number(value) else ""
         raise mismatch_error(place, f"a text of {size_text}characters up to \\u00ff", value, fix)
     raw = value.encode("latin-1")
     if is_decimal and place.form == "native form" and not _are_bytes_of_decimal(avro_type, raw):

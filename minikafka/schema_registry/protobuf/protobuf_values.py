@@ -17,7 +17,9 @@ from typing import Any
 from minikafka.schema_registry.record_values import (
     EXPONENT_MAX,
     NOT_FINITE,
+    NUMBER_AS_SUCH,
     NUMERAL,
+    OtherForm,
     SchemaMismatch,
     convert_to_float,
     decimal_from_bytes,
@@ -36,8 +38,8 @@ _WRAPPERS = frozenset(
 )
 _ANY_JSON = ("google.protobuf.Struct", "google.protobuf.ListValue", "google.protobuf.Value")
 _TIMESTAMP = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)", re.ASCII)
-_OBJECT_EXAMPLES = {
-    _DECIMAL: "for a number, leave out --native-json",
+_OBJECT_EXAMPLES: dict[str, str | OtherForm] = {
+    _DECIMAL: NUMBER_AS_SUCH,
     "google.type.Decimal": 'write 12.50 as {"value": "12.50"}',
     "google.type.Date": 'write a date as {"year": 2030, "month": 12, "day": 31}',
 }

@@ -20,7 +20,7 @@ const LANE_KINDS = [...CONDITIONS, "ended"];
 
 /** Return the words for a step; in a record's story, another record may have got its offset. */
 export function sentence(step) {
-  return visible(step.another ? step.text.replace(/\bit\b/, "another record") : step.text);
+  return visible(step.another ? step.textOfAnother : step.text);
 }
 
 /**

@@ -34,7 +34,7 @@ function seconds(at, digits) {
 /**
  * The picture, in an element of the page.
  *
- * A step is {at, kind, broker, partition, start, end, other, epoch, isr, unclean, text}: `at` is in
+ * A step is {at, kind, broker, partition, start, end, other, epoch, isr, unclean, text, textOfAnother}: `at` is in
  * seconds, `partition` an index, and minikafka/sim/stories/cluster_recorder.py describes the rest.
  * The console also has the kinds "paused", and "ended" for a node whose cluster was replaced.
  *

@@ -8,11 +8,11 @@ from importlib.resources import files
 from typing import Any
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
-from minikafka.core.base.words import name_controllers
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from minikafka.sim.stories.story import describe_step
 
+_ANOTHER = "another record"
 STEPS_MAX = 200_000
 """The most steps on a page; older steps are left out. Browsers open larger pages slowly."""
 
@@ -85,7 +85,9 @@ def _steps_as_json_rows(
             step.epoch,
             list(step.isr),
             int(step.unclean),
-            name_controllers(describe_step(step), controllers),
+            describe_step(step, controllers=controllers),
+            # In the story of a record, another record may have got its offset.
+            describe_step(step, _ANOTHER, pronoun=_ANOTHER, controllers=controllers) if step.start < step.end else "",
         ]
         for step in steps
     ]

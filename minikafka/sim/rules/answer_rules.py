@@ -43,7 +43,7 @@ def _check_handlers_raise_only_kafka_errors(failure_event: FailureEvent) -> str 
 
 
 @register_check("R11", "answered", ApiKey.PRODUCE)
-def _check_acked_batches_are_durable(answer: ResponseEvent) -> str | None:
+def _check_acked_batches_are_durable(answer: ResponseEvent) -> Problem | None:
     """An acknowledged batch is on the leader, and with acks=all on every in-sync replica."""
     if answer.response is None:
         return None
@@ -104,7 +104,7 @@ def _fetched_batches(answer: ResponseEvent) -> Iterator[tuple[PartitionModel, Pa
 
 
 @register_check("R16", "answered", ApiKey.FETCH)
-def _check_consumers_read_what_is_committed(answer: ResponseEvent) -> str | None:
+def _check_consumers_read_what_is_committed(answer: ResponseEvent) -> Problem | None:
     """A consumer receives only batches that are in the log and below the high watermark."""
     if answer.request.replica_id >= 0:
         return None
@@ -158,7 +158,7 @@ def _may_be_truncated_after_unclean_election(partition_model: PartitionModel, en
 
 
 @register_check("R19", "answered", ApiKey.FETCH)
-def _check_reads_are_repeatable(answer: ResponseEvent) -> str | None:
+def _check_reads_are_repeatable(answer: ResponseEvent) -> Problem | None:
     """All consumers receive the same batch at an offset."""
     if answer.request.replica_id >= 0:
         return None

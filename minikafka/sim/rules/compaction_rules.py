@@ -10,7 +10,7 @@ LATE_MS = 60_000
 
 
 @register_check("S4", "compacted")
-def _check_tombstones_stay_for_delete_retention(event: CompactedLog) -> str | None:
+def _check_tombstones_stay_for_delete_retention(event: CompactedLog) -> Problem | None:
     """A tombstone gets a delete horizon that is delete.retention.ms away (KAFKA-8522)."""
     marked = {
         batch.base_offset
@@ -34,7 +34,7 @@ def _check_tombstones_stay_for_delete_retention(event: CompactedLog) -> str | No
 
 
 @register_check("S4", "compacted")
-def _check_compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | None:
+def _check_compaction_keeps_newest_record_per_key(event: CompactedLog) -> Problem | None:
     """Compaction keeps the newest committed record of each key, except an expired tombstone."""
     now_timestamp_ms = event.clock.wall_ms()
     for batch, record in newest_records_lost_in_compaction(event.log, event.sources):
@@ -52,7 +52,7 @@ def _check_compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | 
 
 
 @register_check("S4", "compacted")
-def _check_compaction_loses_or_restores_no_batch(event: CompactedLog) -> str | None:
+def _check_compaction_loses_or_restores_no_batch(event: CompactedLog) -> Problem | None:
     """The log has exactly the batches that no compaction has removed (KAFKA-6264)."""
     segments = event.log.segments
     if event.chain is None:

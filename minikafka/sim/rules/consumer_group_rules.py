@@ -65,7 +65,7 @@ def _session_timeout_ms(event: GroupEvent, group: Group) -> int:
 
 
 @register_check("G1", "coordinated")
-def _check_epochs_only_grow(event: GroupEvent) -> str | None:
+def _check_epochs_only_grow(event: GroupEvent) -> Problem | None:
     """The epochs of a group and of its members never decrease.
 
     A static member that has left temporarily is exempt: its epoch is negative.
@@ -89,7 +89,7 @@ def _check_epochs_only_grow(event: GroupEvent) -> str | None:
 
 
 @register_check("G1", "coordinated")
-def _check_new_coordinator_loads_committed_groups(event: GroupEvent) -> str | None:
+def _check_new_coordinator_loads_committed_groups(event: GroupEvent) -> Problem | None:
     """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest or has_uncommitted_start(event.groups.partition):
         return None
@@ -182,7 +182,7 @@ def _assignment_contains(assigned: Partitions | AssignedTasks | TargetTasks, par
 
 
 @register_check("G5", "coordinated")
-def _check_partitions_are_revoked_before_reassignment(event: GroupEvent) -> str | None:
+def _check_partitions_are_revoked_before_reassignment(event: GroupEvent) -> Problem | None:
     """A partition or task has one owner, until that member confirms the revocation or leaves.
 
     This is the invariant NoDoubleClientAssignment.
@@ -225,7 +225,7 @@ def _has_revoked_or_left(event: GroupEvent, group: Group, member_id: str, partit
 
 
 @register_check("G6", "coordinated")
-def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
+def _check_members_are_not_removed_early(event: GroupEvent) -> Problem | None:
     """The coordinator removes a member only if its session or its revocation has timed out."""
     if not event.latest:
         return None
@@ -277,7 +277,7 @@ def _is_revocation_overdue(seen_member: SeenConsumer, now_ms: int, grace_ms: int
 
 
 @register_check("L7", "coordinated")
-def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
+def _check_revocations_end_in_time(event: GroupEvent) -> Problem | None:
     """A member revokes its partitions within its rebalance timeout, or is removed.
 
     The rule does not apply while the log accepts no writes, because a removal needs a record.
@@ -299,7 +299,7 @@ def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
 
 
 @register_check("L7", "coordinated")
-def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
+def _check_expired_members_are_removed(event: GroupEvent) -> Problem | None:
     """A member is removed soon after its session expires, if the log accepts writes."""
     if not event.latest or event.groups.uncommitted_write_count:
         return None
@@ -325,7 +325,7 @@ def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
 
 
 @register_check("G8", "coordinated")
-def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> str | None:
+def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> Problem | None:
     """The coordinator deletes no offset of a topic to which members are subscribed."""
     if event.decision is None or not event.latest or event.model.image is None:
         return None
@@ -371,7 +371,7 @@ def _check_heartbeats_return_committed_assignments(answer: ResponseEvent) -> str
 
 
 @register_check("G10", "answered", ApiKey.STREAMS_GROUP_DESCRIBE)
-def _check_describe_shows_committed_group_state(answer: ResponseEvent) -> str | None:
+def _check_describe_shows_committed_group_state(answer: ResponseEvent) -> Problem | None:
     """StreamsGroupDescribe returns only member epochs and tasks that were committed."""
     for group in answer.response["groups"]:
         group_id = group["group_id"]

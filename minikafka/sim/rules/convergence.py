@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image import MetadataImage
@@ -20,7 +21,7 @@ from minikafka.sim.rules.subjects import Problem
 lazy from minikafka.broker.broker import Broker
 lazy from minikafka.sim.simulation import Simulation
 
-type UnmetRule = tuple[str, str]
+type UnmetRule = tuple[str, str | Problem]
 """The id of an unmet rule, and the reason."""
 
 _FETCH_TIMEOUTS = 2
@@ -49,7 +50,7 @@ def first_unmet_rule(
     for name, state in all_partitions(image):
         missing = _check_partition_recovered(model, image, name, state, healthy, (earlier_ends or {}).get(name))
         if missing is not None:
-            return missing[0], Problem(missing[1], name)
+            return missing[0], Problem(str(missing[1]), name)
     return None
 
 
@@ -91,16 +92,16 @@ def _check_brokers_active(
 ) -> UnmetRule | None:
     """Every healthy broker is unfenced, and has applied all committed metadata (L2)."""
     for broker in healthy:
-        living = model.brokers.get(broker)
+        living, name = model.brokers.get(broker), brokers_of(simulation.cluster).name_of(broker)
         if living is None or not simulation.broker(broker).running:
-            return "L2", f"broker {broker} is not up"
+            return "L2", f"{name} is not up"
         if not is_alive(image, broker):
-            return "L2", f"broker {broker} is fenced"
+            return "L2", f"{name} is fenced"
         # The metadata may still have the registration of the previous process.
         if living.lifecycle.broker_epoch != image.brokers[broker].broker_epoch:
-            return "L2", f"the current process of broker {broker} is not registered"
+            return "L2", f"the current process of {name} is not registered"
         if living.image.offset < image.offset:
-            return "L2", (f"broker {broker} has applied metadata up to offset {living.image.offset} of {image.offset}")
+            return "L2", f"{name} has applied metadata up to offset {living.image.offset} of {image.offset}"
     return None
 
 

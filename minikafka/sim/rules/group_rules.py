@@ -32,7 +32,7 @@ def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenGroup, Cla
 
 
 @register_check("G1", "coordinated")
-def _check_generations_only_grow(event: GroupEvent) -> str | None:
+def _check_generations_only_grow(event: GroupEvent) -> Problem | None:
     """Each rebalance ends in a later generation.
 
     A new coordinator does not start below a generation whose assignment a member has received.
@@ -88,7 +88,7 @@ def _check_only_the_present_generation_commits(event: CommandEvent) -> str | Non
 
 
 @register_check("G5", "coordinated")
-def _check_members_have_joined_their_generation(event: GroupEvent) -> str | None:
+def _check_members_have_joined_their_generation(event: GroupEvent) -> Problem | None:
     """Each member of a new generation has joined it, and so has revoked its partitions.
 
     Static members are exempt: they stay in the group without joining (KIP-345).
@@ -113,7 +113,7 @@ def _check_members_have_joined_their_generation(event: GroupEvent) -> str | None
 
 
 @register_check("G6", "coordinated")
-def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
+def _check_members_are_not_removed_early(event: GroupEvent) -> Problem | None:
     """A member is removed only if its session expired, or it did not join or sync in time."""
     if not event.latest:
         return None
@@ -161,7 +161,7 @@ def _explain_early_removal(event: GroupEvent, before: SeenGroup, member: SeenMem
 
 
 @register_check("G7", "coordinated")
-def _check_group_instance_ids_are_unique(event: GroupEvent) -> str | None:
+def _check_group_instance_ids_are_unique(event: GroupEvent) -> Problem | None:
     """No two members have the same group.instance.id (KIP-345)."""
     if not event.latest:
         return None
@@ -196,7 +196,7 @@ def _check_replaced_members_are_fenced(event: CommandEvent) -> str | None:
 
 
 @register_check("G8", "coordinated")
-def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> str | None:
+def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> Problem | None:
     """A group with members loses no offset of a subscribed topic, and none in a rebalance."""
     if event.decision is None or not event.latest:
         return None
@@ -220,7 +220,7 @@ def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> str | None:
 
 
 @register_check("G8", "coordinated")
-def _check_offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
+def _check_offsets_stay_for_their_retention(event: GroupEvent) -> Problem | None:
     """Offsets expire only after their group has been empty for the retention time (KIP-211)."""
     decision = event.decision
     if decision is None or decision.result is not None or not event.latest:
@@ -247,7 +247,7 @@ def _check_offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
 
 
 @register_check("L7", "coordinated")
-def _check_assignments_arrive_in_time(event: GroupEvent) -> str | None:
+def _check_assignments_arrive_in_time(event: GroupEvent) -> Problem | None:
     """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
     if not event.latest or event.groups.uncommitted_write_count:
         return None

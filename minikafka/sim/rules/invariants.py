@@ -61,7 +61,7 @@ Hook: TypeAlias = Literal[
     "failed",
     "upkept",
 ]
-type Check = Callable[..., "str | None"]
+type Check = Callable[..., "str | Problem | None"]
 
 REGISTERED: dict[Hook, list[tuple[str, Check]]] = {hook: [] for hook in get_args(Hook)}
 """Name and function of each check, by the hook that calls it."""
@@ -78,11 +78,11 @@ class Violation(SimError):
         subject: the record, broker, group or transaction concerned; None if unknown.
     """
 
-    def __init__(self, name: str, text: str, subject: Subject | None = None) -> None:
+    def __init__(self, name: str, text: str | Problem, subject: Subject | None = None) -> None:
         super().__init__(f"{name}: {text}")
         self.name = name
-        self.text = text
-        self.subject = getattr(text, "subject", subject) or Subject()
+        self.text = str(text)
+        self.subject = text.subject if isinstance(text, Problem) else subject or Subject()
 
 
 _NO_MODEL = ClusterModel()
@@ -391,7 +391,7 @@ class Invariants:
                 text = None if _is_disk_error(error) else f"the check itself failed: {error!r}"
             if text is not None:
                 subject = text.subject if isinstance(text, Problem) else violation_subject_of(event)
-                self.report(name, text, subject)
+                self.report(name, str(text), subject)
 
 
 def _is_disk_error(error: Exception) -> bool:

@@ -19,7 +19,7 @@ from minikafka.sim.rules.subjects import Problem
 
 
 @register_check("R1", "appended")
-def _check_same_offset_and_epoch_imply_same_prefix(replica: ReplicaEvent) -> str | None:
+def _check_same_offset_and_epoch_imply_same_prefix(replica: ReplicaEvent) -> Problem | None:
     """An offset and an epoch identify one batch and all batches before it, on all replicas."""
     known = replica.expected.entries
     for entry in replica.entries:
@@ -56,7 +56,7 @@ def _check_gapless_offsets(replica: ReplicaEvent) -> str | None:
 
 
 @register_check("R2", "watermark")
-def _check_committed_prefix_agreement(replica: ReplicaEvent) -> str | None:
+def _check_committed_prefix_agreement(replica: ReplicaEvent) -> Problem | None:
     """Below its high watermark, a replica's log equals the committed log."""
     if not replica.is_current_leader and not _is_current_follower(replica):
         return None
@@ -125,7 +125,7 @@ def _check_leader_watermark_never_falls(replica: ReplicaEvent) -> str | None:
 
 
 @register_check("R3", "led")
-def _check_new_leader_has_all_committed_records(replica: ReplicaEvent) -> str | None:
+def _check_new_leader_has_all_committed_records(replica: ReplicaEvent) -> Problem | None:
     """A new leader has every committed record, unless the loss is permitted.
 
     A permitted loss needs an unclean election: a leader from the ISR or the ELR loses nothing

@@ -158,7 +158,7 @@ def _has_static_members(responder: RespondingCoordinator, group_id: str) -> bool
 
 
 @register_check("G4", "coordinated")
-def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | None:
+def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> Problem | None:
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest or has_uncommitted_start(event.groups.partition):
         return None
@@ -177,7 +177,7 @@ def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | N
 
 
 @register_check("G4", "coordinated")
-def _check_only_committed_offsets_are_visible(event: GroupEvent) -> str | None:
+def _check_only_committed_offsets_are_visible(event: GroupEvent) -> Problem | None:
     """The offsets that a coordinator would return now are in the committed log."""
     if not event.latest or event.decision is None or not event.decision.records:
         return None
@@ -221,7 +221,7 @@ def _check_responses_wait_for_commit(event: GroupEvent) -> str | None:
 
 
 @register_check("G4", "answered", ApiKey.OFFSET_COMMIT)
-def _check_acknowledged_offsets_are_committed(answer: ResponseEvent) -> str | None:
+def _check_acknowledged_offsets_are_committed(answer: ResponseEvent) -> Problem | None:
     """An offset that OffsetCommit acknowledges is in the committed log."""
     request = answer.request
     responder = responding_coordinator(answer, request.group_id)
@@ -247,7 +247,7 @@ def _check_acknowledged_offsets_are_committed(answer: ResponseEvent) -> str | No
 
 
 @register_check("G4", "answered", ApiKey.OFFSET_FETCH)
-def _check_offset_fetch_returns_last_commit(answer: ResponseEvent) -> str | None:
+def _check_offset_fetch_returns_last_commit(answer: ResponseEvent) -> Problem | None:
     """OffsetFetch returns a committed offset, not older than any returned or acknowledged one.
 
     A deposed coordinator may still return an older committed offset. So may a new one until its

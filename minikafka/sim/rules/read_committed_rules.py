@@ -81,7 +81,7 @@ def _read_committed_results(answer: ResponseEvent) -> Iterator[tuple[Partition, 
 
 
 @register_check("T6", "answered", ApiKey.FETCH)
-def _check_reads_stop_at_last_stable_offset(answer: ResponseEvent) -> str | None:
+def _check_reads_stop_at_last_stable_offset(answer: ResponseEvent) -> Problem | None:
     """A read_committed consumer reads only below the last stable offset.
 
     That is the first offset of a transaction that is open, or whose marker is not committed. A
@@ -114,7 +114,7 @@ def _check_reads_stop_at_last_stable_offset(answer: ResponseEvent) -> str | None
 
 
 @register_check("T7", "answered", ApiKey.FETCH)
-def _check_aborted_transactions_are_listed(answer: ResponseEvent) -> str | None:
+def _check_aborted_transactions_are_listed(answer: ResponseEvent) -> Problem | None:
     """A response lists all aborted transactions of its records, and none that did not abort."""
     for partition, result in _read_committed_results(answer):
         end = _fetched_end_offset(result)

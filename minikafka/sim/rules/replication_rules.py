@@ -34,7 +34,7 @@ def _is_current_broker_epoch(model: ClusterModel, broker: BrokerId, broker_epoch
 
 
 @register_check("R4", "watermark")
-def _check_isr_and_elr_hold_newly_committed_records(replica: ReplicaEvent) -> str | None:
+def _check_isr_and_elr_hold_newly_committed_records(replica: ReplicaEvent) -> Problem | None:
     """Every member of ISR and ELR has the records that the high watermark passes."""
     if not replica.is_current_leader or replica.expected.internal:
         return None
@@ -48,7 +48,7 @@ def _check_isr_and_elr_hold_newly_committed_records(replica: ReplicaEvent) -> st
 
 
 @register_check("R4", "applied")
-def _check_isr_and_elr_hold_committed_records(apply_event: ApplyEvent) -> str | None:
+def _check_isr_and_elr_hold_committed_records(apply_event: ApplyEvent) -> Problem | None:
     """After a change of a partition, every member of ISR and ELR has every committed record."""
     if not apply_event.newest:
         return None
@@ -69,7 +69,9 @@ def _check_isr_and_elr_hold_committed_records(apply_event: ApplyEvent) -> str | 
     return None
 
 
-def _check_isr_and_elr_have_entry(partition_model: PartitionModel, state: PartitionImage, entry: Entry) -> str | None:
+def _check_isr_and_elr_have_entry(
+    partition_model: PartitionModel, state: PartitionImage, entry: Entry
+) -> Problem | None:
     for member in partition_model.complete_replicas(state):
         if _lacks_entry(partition_model, member, entry):
             chain = partition_model.chains.get(member)
@@ -96,7 +98,7 @@ def _current_leader_and_state(replica: ReplicaEvent) -> tuple[PartitionLeader, P
 
 
 @register_check("R5", "watermark")
-def _check_maximal_isr_covers_electable_replicas_at_commit(replica: ReplicaEvent) -> str | None:
+def _check_maximal_isr_covers_electable_replicas_at_commit(replica: ReplicaEvent) -> Problem | None:
     """When the high watermark moves, the maximal ISR contains every electable replica."""
     current = _current_leader_and_state(replica)
     if current is None:
@@ -106,7 +108,7 @@ def _check_maximal_isr_covers_electable_replicas_at_commit(replica: ReplicaEvent
 
 
 @register_check("R5", "applied")
-def _check_maximal_isr_covers_newly_electable_replicas(apply_event: ApplyEvent) -> str | None:
+def _check_maximal_isr_covers_newly_electable_replicas(apply_event: ApplyEvent) -> Problem | None:
     """The controller makes no replica electable that is outside the leader's maximal ISR."""
     if not apply_event.newest:
         return None
@@ -130,7 +132,7 @@ def _check_maximal_isr_covers_newly_electable_replicas(apply_event: ApplyEvent) 
 
 def _check_maximal_isr_covers_electable_replicas(
     partition_model: PartitionModel, leader: PartitionLeader, state: PartitionImage
-) -> str | None:
+) -> Problem | None:
     counted = maximal_isr(leader)
     is_under_min_isr = len(leader.isr) < min_isr(leader)
     candidates = state.isr if is_under_min_isr else partition_model.complete_replicas(state)
@@ -147,7 +149,7 @@ def _check_maximal_isr_covers_electable_replicas(
 
 
 @register_check("R6", "watermark")
-def _check_maximal_isr_has_records_below_watermark(replica: ReplicaEvent) -> str | None:
+def _check_maximal_isr_has_records_below_watermark(replica: ReplicaEvent) -> str | Problem | None:
     """The high watermark passes only records that every member of the maximal ISR has.
 
     From Kafka 3.7 on, it moves only while the ISR has at least min.insync.replicas members.

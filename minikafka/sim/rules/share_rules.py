@@ -96,7 +96,7 @@ def _problem_for_record(answer: ResponseEvent, text: str, key: ShareKey, offset:
 
 
 @register_check("G11", "answered", ApiKey.SHARE_FETCH)
-def _check_accepted_or_rejected_records_are_not_redelivered(answer: ResponseEvent) -> str | None:
+def _check_accepted_or_rejected_records_are_not_redelivered(answer: ResponseEvent) -> Problem | None:
     """A record that a member has accepted or rejected is never delivered again.
 
     The rule applies once the acknowledgement is committed, even if the member got no response.
@@ -112,7 +112,7 @@ def _check_accepted_or_rejected_records_are_not_redelivered(answer: ResponseEven
 
 
 @register_check("G12", "answered", ApiKey.SHARE_FETCH)
-def _check_records_are_acquired_by_one_member(answer: ResponseEvent) -> str | None:
+def _check_records_are_acquired_by_one_member(answer: ResponseEvent) -> Problem | None:
     """One member holds a record until it acknowledges it, or its lock or its session ends."""
     if answer.request.group_id not in answer.model.shares.outspoken:
         return None
@@ -158,7 +158,7 @@ def _record_lock_renewals(answer: ResponseEvent) -> None:
 
 
 @register_check("G12", "answered", *_ABOUT)
-def _check_ended_sessions_hold_no_records(answer: ResponseEvent) -> str | None:
+def _check_ended_sessions_hold_no_records(answer: ResponseEvent) -> Problem | None:
     """The end of a share session releases the records that its member holds."""
     if answer.request.share_session_epoch != FINAL_EPOCH:
         return None
@@ -179,7 +179,7 @@ def _check_ended_sessions_hold_no_records(answer: ResponseEvent) -> str | None:
 
 
 @register_check("G13", "answered", ApiKey.SHARE_FETCH)
-def _check_delivery_count_grows_within_limit(answer: ResponseEvent) -> str | None:
+def _check_delivery_count_grows_within_limit(answer: ResponseEvent) -> Problem | None:
     """Each delivery has a higher delivery count than the committed one, up to the limit."""
     # A group can lower its limit after a delivery, so only a higher limit counts.
     own = answer.broker.image.configs.get((GROUP_RESOURCE, answer.request.group_id), {})
@@ -198,7 +198,7 @@ def _check_delivery_count_grows_within_limit(answer: ResponseEvent) -> str | Non
 
 
 @register_check("G15", "answered", *_ABOUT)
-def _check_delivery_counts_are_unique_and_committed(answer: ResponseEvent) -> str | None:
+def _check_delivery_counts_are_unique_and_committed(answer: ResponseEvent) -> Problem | None:
     """One leader never repeats a delivery count, and a confirmed release commits the count.
 
     With G13, this limits how often members really receive a record.
@@ -226,7 +226,7 @@ def _check_delivery_counts_are_unique_and_committed(answer: ResponseEvent) -> st
 
 
 @register_check("G14", "answered", *_ABOUT)
-def _check_acknowledgements_are_committed(answer: ResponseEvent) -> str | None:
+def _check_acknowledgements_are_committed(answer: ResponseEvent) -> Problem | None:
     """A confirmed accept or reject is committed, so it survives a change of the leader."""
     if answer.model.may_have_lost_share_group_state(answer.request.group_id):
         return None

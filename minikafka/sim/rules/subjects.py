@@ -1,10 +1,11 @@
 """The subject of a violation: the record, broker, group or transaction that it concerns.
 
 A check returns a text. `violation_subject_of` finds the subject in its event. A check that
-has a more precise subject returns a `Problem`: a text with its subject.
+has a more precise subject returns a `Problem`.
 """
 
-from typing import Any, NamedTuple
+from dataclasses import dataclass
+from typing import Any, NamedTuple, override
 
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 
@@ -24,32 +25,32 @@ class Subject(NamedTuple):
     transactional_id: str | None = None
 
 
-class Problem(str):
-    """The text of a problem, with its subject.
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """What a check has found, and what that is about.
 
     Args:
         partition: may be a name such as `orders-1`.
     """
 
-    __slots__ = ("subject",)
+    text: str
+    partition: TopicPartition | str | None = None
+    offset: Offset = -1
+    broker: BrokerId = -1
+    group: str | None = None
 
-    subject: Subject
-
-    def __new__(
-        cls,
-        text: str,
-        partition: TopicPartition | str | None = None,
-        offset: Offset = -1,
-        broker: BrokerId = -1,
-        group: str | None = None,
-    ) -> Problem:
-        """Return a text that carries its subject."""
-        self = super().__new__(cls, text)
+    @property
+    def subject(self) -> Subject:
+        """The subject whose history explains the problem."""
+        partition = self.partition
         if isinstance(partition, str):
             topic, _, index = partition.rpartition("-")
             partition = TopicPartition(topic, int(index))
-        self.subject = Subject(partition, offset, broker, group)
-        return self
+        return Subject(partition, self.offset, self.broker, self.group)
+
+    @override
+    def __str__(self) -> str:
+        return self.text
 
 
 def violation_subject_of(event: Any) -> Subject:

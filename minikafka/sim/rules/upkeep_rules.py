@@ -8,7 +8,7 @@ from minikafka.sim.rules.subjects import Problem
 
 
 @register_check("S5", "upkept")
-def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> str | None:
+def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> Problem | None:
     """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
     log = event.before.log
     before = event.before
@@ -34,7 +34,7 @@ def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -
 
 
 @register_check("P8", "upkept")
-def _check_only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
+def _check_only_idle_producers_expire(event: MaintenanceEvent) -> Problem | None:
     """A producer expires only after producer.id.expiration.ms without a write.
 
     A producer with an open transaction does not expire.

@@ -92,7 +92,7 @@ def _raise_if_job_failed(job: Job, line: bytes) -> None:
 
 
 def _worker_died_error(code: int) -> WorkerFailed:
-    return WorkerFailed(f"the worker died: {system.describe_exit_code(code).removeprefix('killed by ')}")
+    return WorkerFailed(f"the worker died: {system.describe_exit_code(code)}")
 
 
 class _SpawningPool:

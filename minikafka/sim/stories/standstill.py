@@ -3,45 +3,54 @@
 The explanation needs only the current state, so a wait that times out can use it in every run.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import Literal, NamedTuple
 
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
+from minikafka.core.base.words import name_node
 from minikafka.core.quorum.commit import majority_count
 from minikafka.faults import Endpoint, listed, named
 lazy from minikafka.core.metadata.image import MetadataImage
 lazy from minikafka.core.metadata.image_parts import PartitionImage
 lazy from minikafka.sim.model.partition_model import ClusterModel
-
-NONE_WORKS = "no broker is running"
-WORKS = "all brokers are running, and all replicas are in sync"
-"""The only line if nothing is wrong with the cluster."""
+lazy from minikafka.sim.simulation import Simulation
 
 
-def describe_cluster_problems(
-    broker_problems: Mapping[BrokerId, str | None], model: ClusterModel, cut_links: Iterable[Sequence[Endpoint]]
-) -> list[str]:
-    """Return a line for each problem of the cluster, or only `WORKS` if it has none.
+class ClusterProblem(NamedTuple):
+    """One reason for a standstill. If the cluster has none, its only problem is of the kind `none`.
 
     Args:
-        broker_problems: why each broker does not work, as in "is down since 3.2 s";
-            None if it does.
-        cut_links: pairs of hosts whose link is cut.
+        node: for the kind `down`, the broker or controller that does not work.
     """
-    running = [broker for broker, trouble in broker_problems.items() if trouble is None]
-    lines = [f"broker {broker} {trouble}" for broker, trouble in broker_problems.items() if trouble]
-    lines += _describe_cut_links(cut_links)
+
+    kind: Literal["down", "cut", "no-broker", "no-controller", "partition", "none"]
+    text: str
+    node: BrokerId | None = None
+
+
+def find_cluster_problems(simulation: Simulation) -> list[ClusterProblem]:
+    """Return the current problems of a simulation's cluster."""
+    model, controllers = simulation.invariants.model, brokers_of(simulation.cluster).controller_ids
+    nodes = [*simulation.brokers, *map(simulation.broker, controllers)]
+    running = [node.id for node in nodes if node.trouble is None]
+    problems = [
+        ClusterProblem("down", f"{name_node(node.id, controllers)} {node.trouble}", node.id)
+        for node in nodes
+        if node.trouble
+    ]
+    cuts = _describe_cut_links(simulation.hosting.severed_links(), controllers)
+    problems += [ClusterProblem("cut", text) for text in cuts]
     if not running:
-        lines.append(NONE_WORKS)
-    else:
-        missing = _explain_missing_controller(model, running)
-        if missing is not None:
-            lines.append(missing)
-        if model.image is not None:
-            lines += _describe_unhealthy_partitions(model.image, running)
-    return lines or [WORKS]
+        return [*problems, ClusterProblem("no-broker", "no broker is running")]
+    if missing := _explain_missing_controller(model, running, controllers):
+        problems.append(ClusterProblem("no-controller", missing))
+    if model.image is not None:
+        problems += [ClusterProblem("partition", text) for text in _describe_unhealthy_partitions(model.image, running)]
+    return problems or [ClusterProblem("none", "all brokers are running, and all replicas are in sync")]
 
 
-def _describe_cut_links(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
+def _describe_cut_links(cuts: Iterable[Sequence[Endpoint]], controllers: Collection[int]) -> Iterator[str]:
     """Yield the cut links grouped by host, starting with the host that has the most."""
     pairs = [tuple(sorted(pair, key=str)) for pair in cuts]
     left = dict.fromkeys(pairs)
@@ -50,12 +59,14 @@ def _describe_cut_links(cuts: Iterable[Sequence[Endpoint]]) -> Iterator[str]:
         most = max(dict.fromkeys(hosts), key=hosts.count)
         own = [pair for pair in left if most in pair]
         others = [host for pair in own for host in pair if host != most]
-        yield f"{named([most])} is cut off from {named(others)}"
+        yield f"{named([most], controllers)} is cut off from {named(others, controllers)}"
         for pair in own:
             del left[pair]
 
 
-def _explain_missing_controller(model: ClusterModel, running: Sequence[BrokerId]) -> str | None:
+def _explain_missing_controller(
+    model: ClusterModel, running: Sequence[BrokerId], controllers: Collection[int]
+) -> str | None:
     """Return which votes are missing if no running broker leads the metadata quorum."""
     machines = [model.brokers[broker].quorum.machine for broker in running if broker in model.brokers]
     if not machines or any(machine.is_leader for machine in machines):
@@ -66,16 +77,11 @@ def _explain_missing_controller(model: ClusterModel, running: Sequence[BrokerId]
     needed = majority_count(voters)
     if len(voters) - len(absent) >= needed:
         return f"the voters {listed(voters)} have not elected a controller"
+    votes, verb = ("vote", "is") if len(absent) == 1 else ("votes", "are")
     return (
         f"no controller can be elected: that takes {needed} of the voters {listed(voters)}, and "
-        f"{_format_missing_votes(absent)} missing"
-    ) + (f"; the vote of {named(wiped)} was lost with the disk" if wiped else "")
-
-
-def _format_missing_votes(absent_voters: Sequence[BrokerId]) -> str:
-    if len(absent_voters) == 1:
-        return f"the vote of broker {absent_voters[0]} is"
-    return f"the votes of brokers {listed(absent_voters)} are"
+        f"the {votes} of {named(absent, controllers)} {verb} missing"
+    ) + (f"; the vote of {named(wiped, controllers)} was lost with the disk" if wiped else "")
 
 
 def _describe_unhealthy_partitions(image: MetadataImage, running: Sequence[BrokerId]) -> list[str]:

@@ -6,11 +6,12 @@ prefers newer steps within a rank.
 """
 
 import math
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
 from minikafka.core.base.story import STORY_LINES_MAX, Story, clip_text, format_timestamped_lines
+from minikafka.core.base.words import name_controller_role, name_node
 from minikafka.faults import Crash, NetworkPartition, Pause, Restart, listed, named
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
@@ -29,6 +30,7 @@ def describe_relevant_steps(
     *,
     down: Sequence[BrokerId] = (),
     names: Mapping[tuple[TopicPartition, Offset], str] | None = None,
+    controllers: Collection[int] = (),
 ) -> list[str]:
     """Return the story of a subject, oldest line first.
 
@@ -37,6 +39,7 @@ def describe_relevant_steps(
         closing_lines: the last lines, which have no time.
         down: brokers that do not work at the end, if that is the problem.
         names: the names of the records whose values are text.
+        controllers: the ids of the dedicated controllers.
     """
     last = [clip_text(line, _TEXT_MAX) for line in closing_lines][:STORY_LINES_MAX]
     room = STORY_LINES_MAX - len(last)
@@ -48,7 +51,7 @@ def describe_relevant_steps(
     while subject.offset >= 0 and ranked and ranked[-1].rank > 1:
         ranked.pop()  # drop context after the record's last step
     chosen = _top_ranked_steps(ranked, room)
-    return format_timestamped_lines(_describe_steps(chosen, record, one_record=subject.offset >= 0), last)
+    return format_timestamped_lines(_describe_steps(chosen, record, controllers, one_record=subject.offset >= 0), last)
 
 
 # --- which steps matter ------------------------------------------------------------------------
@@ -294,10 +297,10 @@ def _rank_and_merge_steps(
     """Return the ranked steps, and merge consecutive copies of the record into one step."""
     ranked: list[_RankedStep] = []
     copied = -1
-    last = {str(step.fault): id(step) for step in steps if _is_network_cut_or_pause(step)}
+    last = {repr(step.fault): id(step) for step in steps if _is_network_cut_or_pause(step)}
     for step in steps:
         value = rank(step)
-        if value is None or (_is_network_cut_or_pause(step) and last[str(step.fault)] != id(step)):
+        if value is None or (_is_network_cut_or_pause(step) and last[repr(step.fault)] != id(step)):
             continue  # keep only the last of equal faults
         if ranked and _repeats_transaction_state(ranked[-1].step, step):
             continue
@@ -330,7 +333,9 @@ def _top_ranked_steps(ranked: list[_RankedStep], max_steps: int) -> list[_Ranked
     return [ranked[index] for index in sorted(order[: max(max_steps, 0)])]
 
 
-def _describe_steps(chosen: Sequence[_RankedStep], record: str, *, one_record: bool) -> Story:
+def _describe_steps(
+    chosen: Sequence[_RankedStep], record: str, controllers: Collection[int], *, one_record: bool
+) -> Story:
     lines: Story = []
     stored = False
     for entry in chosen:
@@ -339,7 +344,7 @@ def _describe_steps(chosen: Sequence[_RankedStep], record: str, *, one_record: b
         if entry.step.kind == "stored":
             name = "another record" if stored else record
             stored = True
-        text = describe_step(entry.step, name, copies=entry.copies)
+        text = describe_step(entry.step, name, copies=entry.copies, controllers=controllers)
         lines.append((entry.step.at_s, clip_text(text, _TEXT_MAX)))
     return lines
 
@@ -347,53 +352,62 @@ def _describe_steps(chosen: Sequence[_RankedStep], record: str, *, one_record: b
 _NO_BROKER = -1
 
 
-def describe_step(step: ClusterStep, record: str = "it", *, copies: Sequence[BrokerId] = ()) -> str:
+def describe_step(
+    step: ClusterStep,
+    record: str = "it",
+    *,
+    pronoun: str = "it",
+    copies: Sequence[BrokerId] = (),
+    controllers: Collection[int] = (),
+) -> str:
     """Return a step as a short sentence without a time.
 
     Args:
         record: the name of the record that the story is about.
+        pronoun: stands for that record in the steps that do not name it.
         copies: the brokers that copied the record, if the step represents several copies.
+        controllers: the ids of the dedicated controllers.
     """
+    node = name_node(step.broker, controllers)
     if step.kind == "stored" and step.text:
         record = "a control record"
     words = _OF_LEADERS.get(step.kind)
     if words is not None:
-        return words.format(step=step, record=record)
+        return words.format(step=step, node=node, record=record, it=pronoun)
     if step.kind == "copied":
-        return f"{named(copies or [step.broker])} copied it"
+        return f"{named(copies or [step.broker], controllers)} copied {pronoun}"
     if step.kind == "truncated":
-        reason = f", because the leader, broker {step.other}, does not have it"
-        if not step.text:
-            reason = f", although the leader, broker {step.other}, has it"
+        leader = f"the leader, {name_node(step.other, controllers)},"
+        reason = f", because {leader} does not have it" if step.text else f", although {leader} has it"
         where = "" if step.other < 0 else reason
-        return f"broker {step.broker} removed {record} from its log{where}"
+        return f"{node} removed {record} from its log{where}"
     if step.kind == "missing":
         reason = ", although its disk had confirmed it" if step.text else ""
         lost = record
         if step.partition is not None and step.partition.topic == CLUSTER_METADATA_TOPIC:
             lost = f"the metadata from offset {step.start} on"
-        return f"broker {step.broker} was started again without {lost}{reason}"
-    return _describe_leader_or_isr_change(step) if step.fault is None else str(step.fault)
+        return f"{node} was started again without {lost}{reason}"
+    return _describe_leader_or_isr_change(step, controllers) if step.fault is None else step.fault.describe(controllers)
 
 
 _OF_LEADERS = {
-    "stored": "broker {step.broker} stored {record} as {step.partition}@{step.start}",
-    "committed": "it was replicated: the high watermark passed it",
-    "acknowledged": "broker {step.broker} acknowledged it to the producer (acks={step.text})",
-    "delivered": "broker {step.broker} sent it to a consumer",
-    "given": "broker {step.broker} gave it to the member {step.text} of group {step.name}",
-    "done": "the member {step.text} of group {step.name} processed it",
+    "stored": "{node} stored {record} as {step.partition}@{step.start}",
+    "committed": "{it} was replicated: the high watermark passed it",
+    "acknowledged": "{node} acknowledged {it} to the producer (acks={step.text})",
+    "delivered": "{node} sent {it} to a consumer",
+    "given": "{node} gave {it} to the member {step.text} of group {step.name}",
+    "done": "the member {step.text} of group {step.name} processed {it}",
     "offset": "group {step.name} committed offset {step.start} of {step.partition}",
     "group": "group {step.name}: {step.text}",
     "transaction": "transaction {step.name}: {step.text}",
 }
 
 
-def _describe_leader_or_isr_change(step: ClusterStep) -> str:
+def _describe_leader_or_isr_change(step: ClusterStep, controllers: Collection[int]) -> str:
     """Return the words for a new leader or another ISR."""
     partition = step.partition
     if partition is not None and partition.topic == CLUSTER_METADATA_TOPIC:
-        return f"broker {step.broker} became the controller in epoch {step.epoch}"
+        return f"{name_node(step.broker, controllers)} became {name_controller_role(controllers)} in epoch {step.epoch}"
     if step.kind == "isr":
         return f"the in-sync replicas of {partition} are {listed(step.isr)}"
     if step.broker == _NO_BROKER:

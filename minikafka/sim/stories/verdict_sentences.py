@@ -5,6 +5,9 @@ offsets, duplicate, aborted read. A violation that can only lead to an anomaly h
 name; its sentence names the possible consequence.
 """
 
+from collections.abc import Collection
+
+from minikafka.core.base.words import name_node
 from minikafka.sim.rules.subjects import Subject
 
 _RISK = "so an acknowledged record can be lost"
@@ -170,21 +173,25 @@ ANOMALIES: dict[str, str] = {
 """The anomaly of each violation, by name. Other violations have not caused an anomaly yet."""
 
 
-def summarize_violation(rule_name: str, text: str, subject: Subject) -> str:
+def summarize_violation(
+    rule_name: str, text: str, subject: Subject, controllers: Collection[int] = (), reason: str = ""
+) -> str:
     """Return the meaning of a violation in one sentence, with the name of its rule.
 
     Args:
         text: the text of the violation. Its first line is used if the rule has no sentence
             here.
+        controllers: the ids of the dedicated controllers.
+        reason: the state of the cluster that has caused the violation, if one has.
     """
     sentence = SENTENCES.get(rule_name)
-    said = text.splitlines()[0] if sentence is None else sentence.format(**_placeholder_values(subject))
+    said = text.splitlines()[0] if sentence is None else sentence.format(**_placeholder_values(subject, controllers))
     anomaly = ANOMALIES.get(rule_name)
     whole = said if anomaly is None else f"{anomaly}: {said}"
-    return f"{whole[0].upper()}{whole[1:]} ({rule_name})"
+    return f"{whole[0].upper()}{whole[1:]}{reason and f', because {reason}'} ({rule_name})"
 
 
-def _placeholder_values(subject: Subject) -> dict[str, str]:
+def _placeholder_values(subject: Subject, controllers: Collection[int]) -> dict[str, str]:
     partition = subject.partition
     offset = subject.offset
     record = "a record" if partition is None else f"a record of {partition}"
@@ -194,7 +201,7 @@ def _placeholder_values(subject: Subject) -> dict[str, str]:
     return {
         "record": record,
         "partition": "a partition" if partition is None else str(partition),
-        "broker": "a broker" if subject.broker < 0 else f"broker {subject.broker}",
+        "broker": "a broker" if subject.broker < 0 else name_node(subject.broker, controllers),
         "group": "a group" if subject.group is None else f"group {subject.group}",
         "transaction": "a transactional id" if transactional_id is None else f"the transactional id {transactional_id}",
     }

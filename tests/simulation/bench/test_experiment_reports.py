@@ -87,7 +87,7 @@ class CutClients(LinkFault, frozen=True):
     def effect(self):
         return Effect(cuts=Links((self.broker,), (CLIENTS,)))
 
-    def __str__(self):
+    def describe(self, controllers=()):
         return f"broker {self.broker} lost its clients"
 
 
@@ -103,7 +103,7 @@ class Unplug(BrokerFault, frozen=True):
     def effect(self):
         return Effect(stops=(self.broker,), is_silent=True, loses_unflushed_data=True)
 
-    def __str__(self):
+    def describe(self, controllers=()):
         return f"broker {self.broker} was unplugged"
 
 

@@ -108,7 +108,7 @@ def describe_unconverged_streams_group(coordinator: GroupCoordinator, plan: Grou
 
 def describe_unconverged_share_group(
     coordinator: GroupCoordinator, plan: GroupPlan, model: ClusterModel, partitions: Sequence[TopicPartition]
-) -> str | None:
+) -> str | Problem | None:
     """Return why a share group has not processed all committed records (L10), or None."""
     group = coordinator.table.shares.get(plan.name)
     members = () if group is None else tuple(group.members)
@@ -248,7 +248,7 @@ class GroupWorkload:
             self._simulation.violated(rule, text, subject)
             raise
 
-    def convergence_problem(self) -> str | None:
+    def convergence_problem(self) -> str | Problem | None:
         """Return the first group that has not converged, with the reason, or None."""
         for plan in self._plans:
             missing = self._group_convergence_problem(plan)
@@ -256,7 +256,7 @@ class GroupWorkload:
                 return f"group {plan.name}: {missing}"
         return None
 
-    def _group_convergence_problem(self, plan: GroupPlan) -> str | None:
+    def _group_convergence_problem(self, plan: GroupPlan) -> str | Problem | None:
         coordinator = self._find_coordinator(plan.name)
         if coordinator is None or coordinator.loading:
             return "no coordinator"
@@ -325,7 +325,7 @@ class GroupWorkload:
                     return None
         return None
 
-    def find_skipped_record(self) -> str | None:
+    def find_skipped_record(self) -> Problem | None:
         """Return a problem if a group that commits manually has skipped a record, or None.
 
         Only records that were acknowledged with acks=all count.

@@ -51,7 +51,7 @@ class TransactionLedger:
 
     def record_read_and_find_violation(
         self, partition: TopicPartition, records: Iterable[tuple[Offset, bytes]]
-    ) -> str | None:
+    ) -> Problem | None:
         """Store records that a read_committed consumer got; return a problem, or None."""
         for offset, value in records:
             attempt = self.attempts.get(value)
@@ -66,7 +66,7 @@ class TransactionLedger:
                 return Problem(f"{partition}, {offset}: {text}", partition, offset)
         return None
 
-    def find_violation_in_final_logs(self, logs: Iterable[PartitionLog]) -> str | None:
+    def find_violation_in_final_logs(self, logs: Iterable[PartitionLog]) -> str | Problem | None:
         """Check the records committed at the end, in all logs; return a problem, or None."""
         committed: dict[bytes, list[tuple[TopicPartition, Offset]]] = {}
         for log in logs:

@@ -28,7 +28,7 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.sim.clients.coordinator_link import CoordinatorLink
 from minikafka.sim.clients.own_producer import ProducerBatch
 from minikafka.sim.rules.read_committed_rules import scan_transactions
-from minikafka.sim.rules.subjects import Subject
+from minikafka.sim.rules.subjects import Problem, Subject
 from minikafka.sim.simulation import Simulation
 from tests.trials.faults.transaction import APPLICATION_HOST
 from tests.trials.profiles import APPLIED, LEDGER, TransactionPlan
@@ -191,7 +191,7 @@ class TransactionWorkload:
             for partition in self.simulation.invariants.model.partitions.values()
         )
 
-    def find_violation(self) -> tuple[str, str] | None:
+    def find_violation(self) -> tuple[str, str | Problem] | None:
         """Return the rule that the transactions violate at the end, with a text, or None."""
         if self._plan is None or self.may_have_lost_records:
             return None
@@ -254,7 +254,7 @@ class TransactionWorkload:
             pairs = [(record.offset, bytes(record.value)) for record in records]
             wrong = self.ledger.record_read_and_find_violation(TopicPartition(*topic_partition), pairs)
             if wrong is not None and not self.may_have_lost_records:
-                self.simulation.violated("read-committed", wrong)
+                self.simulation.violated("read-committed", wrong.text, wrong.subject)
 
 
 def _create_read_committed_consumer(simulation: Simulation, name: str, group: str | None = None) -> Any:

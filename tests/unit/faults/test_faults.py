@@ -63,7 +63,7 @@ def test_each_fault_of_a_cluster_declares_an_effect_unless_it_harms_no_process_o
 
 def test_each_fault_has_a_unique_name_and_a_description():
     assert len({kind.name for kind in KINDS}) == len(KINDS) > 20
-    assert all("__str__" in vars(kind) for kind in KINDS)
+    assert all("describe" in vars(kind) for kind in KINDS)
 
 
 @pytest.mark.wide

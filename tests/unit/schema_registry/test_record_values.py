@@ -101,8 +101,8 @@ def test_avro_value_keeps_its_meaning(kind: Any, text: str, value: Any) -> None:
     [
         (["null", MONEY], '{"bytes": "12.5"}', "without quotes"),
         (MONEY, "true", "a number"),
-        (MONEY, '"12"', "without quotes.*--native-json"),
-        (MONEY, r'"\u0004\u00e2"', "without quotes.*--native-json"),
+        (MONEY, '"12"', "without quotes"),
+        (MONEY, r'"\u0004\u00e2"', "without quotes"),
         (["null", MONEY], '"5 EUR"', "without quotes"),
         (BIG, '"12"', "without quotes"),
         (DATE, '"20300102"', "2030-12-31"),
@@ -217,7 +217,7 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("wait", '"1 5s"', "1.5s"),
         ("any", '{"@type": "a/google.protobuf.FloatValue", "value": "1e39"}', "3.4e38"),
         ("price", '"12.5"', "without quotes"),
-        ("price", '{"value": "BOI=", "scale": 2}', "--native-json"),
+        ("price", '{"value": "BOI=", "scale": 2}', "without quotes"),
         ("next", "[]", "JSON object"),
         ("next", '""', "JSON object"),
         ("wait", '"30 s"', "1.5s"),
@@ -232,9 +232,35 @@ def test_protobuf_value_that_would_change_is_refused_with_its_field(field: str, 
 
 
 @pytest.mark.parametrize(
+    ("schema", "text", "is_native", "fix"),
+    [
+        (avro(MONEY), '{"f": "12"}', False, "if the input has the bytes of its decimals, turn it on"),
+        (
+            avro(["null", MONEY]),
+            r'{"f": "\u0004\u00e2"}',
+            False,
+            "if the input has the bytes of its decimals, turn it on",
+        ),
+        (
+            ORDER,
+            '{"price": {"value": "BOI=", "scale": 2}}',
+            False,
+            "if the input has the bytes of its decimals, turn it on",
+        ),
+        (avro(MONEY), '{"f": 12}', True, "for a number, turn it off"),
+        (avro(["null", "string"]), '{"f": "a"}', True, "for bare values, turn it off"),
+    ],
+)
+def test_value_in_the_other_form_gets_the_instruction_of_the_interface(schema, text, is_native, fix):
+    with pytest.raises(SchemaMismatch) as raised:
+        build_payload_encoder(schema, native_json=is_native)(text)
+    assert raised.value.describe(to_native="turn it on", from_native="turn it off").endswith(f"; {fix}")
+
+
+@pytest.mark.parametrize(
     ("kind", "text", "message"),
     [
-        (MONEY, "12", "leave out --native-json"),
+        (MONEY, "12", "a text of characters"),
         (["null", "string"], '"a"', "the name of a branch"),
         (DATE, '"2030-01-02"', "days since"),
         ({**MONEY, "precision": 2}, '"12"', "at most 2 digits"),

@@ -47,7 +47,7 @@ def test_html_diagram_of_a_run_preselects_the_record_that_was_lost() -> None:
     assert drawn["partitions"] == ["__consumer_offsets-3", "orders-0"]
     assert drawn["record"] == [1, 6]
     assert drawn["brokers"] == [1, 2]
-    words = [step[-1] for step in drawn["steps"]]
+    words = [step[-2] for step in drawn["steps"]]
     assert len(words) == 7
     assert words[2] == "broker 1 was killed"
     assert model(render_run_as_html(steps, "Lost", record=(ORDERS, 7)))["record"] == [1, 7]
