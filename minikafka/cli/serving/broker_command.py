@@ -331,7 +331,7 @@ def _explain_slow_start(running: StandaloneBroker) -> None:
     if running.node.broker.lifecycle.is_duplicate:
         timeout_s = running.node.config.broker_session_timeout_ms / 1000
         reason = (
-            f"another process is registered as broker {node}. If that process was killed, its "
+            f"another process is registered as broker {node}. If that process has exited, its "
             f"session ends within {timeout_s:g} s, and this broker starts then"
         )
     with contextlib.suppress(OSError):

@@ -64,7 +64,8 @@ class BrokerFaults:
         """Start a broker that is down, with its stored data.
 
         The method returns when the broker accepts clients, or after at most 20 seconds. As in Kafka, the
-        broker must first register with a controller, and after a crash its former session must expire. If the
+        broker must first register with a controller, and after a crash its former session must expire. With
+        `defaults="kafka"`, that also applies after `stop`, unless the broker was the controller. If the
         broker cannot reach a controller, the method returns at once. To wait until the broker has caught up,
         call `wait_in_sync`.
 

@@ -1,7 +1,8 @@
 """The rules of replication, elections and producers that changed between releases of Kafka.
 
-tests/contract/test_release_rules.py compares them with the real brokers. A rule that a feature
-level controls is in `core/wire/releases.py` instead.
+tests/contract/test_release_rules.py compares them with the real brokers, except for
+`keeps_fenced_sessions`, which tests/histories/outages.py measures on the newest release. A rule
+that a feature level controls is in `core/wire/releases.py` instead.
 """
 
 from collections.abc import Mapping
@@ -32,6 +33,8 @@ class ReleaseRules(Struct, frozen=True):
             sync (KAFKA-15665). Otherwise, it waits only for the added replicas.
         move_awaits_all: the same for any other reassignment.
         verifies_offset_commits: TxnOffsetCommit must belong to an open transaction (KIP-890).
+        keeps_fenced_sessions: the heartbeats of a fenced broker count as a session, too. So the next
+            process of a broker must wait for that session even after a controlled shutdown.
     """
 
     watermark_needs_min_isr: bool = True
@@ -42,6 +45,7 @@ class ReleaseRules(Struct, frozen=True):
     reduction_awaits_all: bool = True
     move_awaits_all: bool = False
     verifies_offset_commits: bool = True
+    keeps_fenced_sessions: bool = True
 
 
 NEWEST_RULES = ReleaseRules()
@@ -60,6 +64,7 @@ def rules_of_release(release: str, *, has_zookeeper: bool) -> ReleaseRules:
         reduction_awaits_all=has_zookeeper or release >= "3.8",
         move_awaits_all=has_zookeeper or "3.8" <= release < "4.3",
         verifies_offset_commits=release >= "3.7",
+        keeps_fenced_sessions=release >= "4.0",
     )
 
 

@@ -219,6 +219,7 @@ class Controller:
         self._seeds = seeds
         self._image = MetadataImage.empty(config) if image is None else image
         self._liveness = BrokerSessions(config.broker_session_timeout_ms)
+        self._last_heartbeats_ms: dict[BrokerId, int] = {}  # of the current registrations, even if fenced
         self._timers = self._election_timers()
         self._active = False
         self.election_counts = ElectionCounts()
@@ -245,10 +246,12 @@ class Controller:
         """Start as the active controller, after all earlier records are replayed.
 
         Every unfenced broker gets a new session, because its heartbeats went to the previous
-        controller. The returned records initialize a new cluster.
+        controller. A fenced broker gets none, so a node that was the controller when it shut down
+        can register again at once. The returned records initialize a new cluster.
         """
         self._reseed_random_generators()
         self._liveness = BrokerSessions(self._config.broker_session_timeout_ms)
+        self._last_heartbeats_ms.clear()
         self._timers = self._election_timers()
         for timer in self._timers:
             # Sets the first deadline; without one, `tick` might never be called.
@@ -302,7 +305,7 @@ class Controller:
         Without shortcuts, this applies only while a stored cluster starts.
 
         Raises:
-            KafkaError: DUPLICATE_BROKER_REGISTRATION while another incarnation is alive.
+            KafkaError: DUPLICATE_BROKER_REGISTRATION while the session of another incarnation lasts.
         """
         old = self._image.brokers.get(command.broker_id)
         same = old is not None and old.incarnation_id == command.incarnation_id
@@ -322,6 +325,8 @@ class Controller:
                 # C7: the old incarnation is fenced before the new one is registered.
                 records.append(BrokerFenced(old.broker_id, old.broker_epoch))
             self._liveness.end_session(command.broker_id)
+        if not same:
+            self._last_heartbeats_ms.pop(command.broker_id, None)
         keep = old if same else None
         broker_epoch = self._image.offset + len(records) if keep is None else keep.broker_epoch
         records.append(
@@ -364,6 +369,7 @@ class Controller:
         if broker is None:
             raise KafkaError(ErrorCode.BROKER_ID_NOT_REGISTERED, f"Broker ID {broker_id} is not currently registered")
         self._liveness.end_session(broker_id)
+        self._last_heartbeats_ms.pop(broker_id, None)
         gone = BrokerUnregistered(broker_id, broker.broker_epoch)
         records = (*partition_changes_on_fence(self._image, broker_id), gone)
         return Decision(records, None, cause=Cause("unregistered", broker_id))
@@ -380,6 +386,7 @@ class Controller:
         """
         broker_id = command.broker_id
         check_broker_epoch(self._image, broker_id, command.broker_epoch)
+        self._last_heartbeats_ms[broker_id] = now_ms
         broker = self._image.brokers[broker_id]
         caught_up = command.current_metadata_offset >= broker.broker_epoch
         if broker.fenced:
@@ -426,8 +433,15 @@ class Controller:
         return not broker.in_controlled_shutdown or self._liveness.may_shut_down(broker.broker_id)
 
     def _is_live(self, broker: BrokerImage, now_ms: int) -> bool:
-        # DIVERGENCE(fenced-without-session): in Kafka, the heartbeats of a fenced broker begin a session too.
-        return not broker.fenced and self._liveness.has_valid_session(broker.broker_id, now_ms)
+        """Return True if the session of this registration keeps another process from registering."""
+        if not broker.fenced:
+            return self._liveness.has_valid_session(broker.broker_id, now_ms)
+        config = self._config
+        # DIVERGENCE(fenced-without-session): with shortcuts, a test need not wait after a clean stop.
+        if config.shortcuts_enable or not config.rules.keeps_fenced_sessions:
+            return False
+        heartbeat_ms = self._last_heartbeats_ms.get(broker.broker_id)
+        return heartbeat_ms is not None and now_ms - heartbeat_ms <= config.broker_session_timeout_ms
 
     def _fencing_records(self, broker: BrokerImage) -> tuple[MetadataRecord, ...]:
         """Return the records that fence the broker, after those that elect new leaders."""

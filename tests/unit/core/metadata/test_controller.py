@@ -88,6 +88,33 @@ def test_killed_broker_waits_for_its_own_session_without_shortcuts() -> None:
     assert cluster.controller.register_broker(successor, _SESSION_MS + 1).records
 
 
+def _stop_broker_2(cluster: Cluster, now_ms: int) -> Cluster:
+    assert cluster.heartbeat(2, now_ms, want_shut_down=True).should_shut_down
+    return cluster
+
+
+def test_stopped_broker_waits_for_a_session_from_its_last_heartbeat_without_shortcuts() -> None:
+    cluster = _stop_broker_2(Cluster(2, {"shortcuts.enable": False}), 500)
+    with pytest.raises(KafkaError, match="Another broker is registered"):
+        cluster.register(2, 500 + _SESSION_MS, start=1, clean=True)
+    cluster.register(2, 501 + _SESSION_MS, start=1, clean=True)
+
+
+@pytest.mark.parametrize(("has_shortcuts", "release"), [(True, "4.4"), (False, "3.9")])
+def test_stopped_broker_registers_at_once_with_shortcuts_or_before_4_0(has_shortcuts: bool, release: str) -> None:
+    cluster = _stop_broker_2(Cluster(2, {"shortcuts.enable": has_shortcuts}, release=release), 500)
+    cluster.register(2, 501, start=1, clean=True)
+    assert cluster.image.brokers[2].incarnation_id == incarnation(1002)
+
+
+def test_new_controller_has_no_session_for_a_stopped_broker() -> None:
+    """So a node that was the controller when it stopped does not wait."""
+    cluster = _stop_broker_2(Cluster(2, {"shortcuts.enable": False}), 500)
+    cluster.carry_out(cluster.controller.activate(600))
+    cluster.register(2, 700, start=1, clean=True)
+    assert cluster.image.brokers[2].incarnation_id == incarnation(1002)
+
+
 def test_registration_after_session_expiry_fences_the_old_incarnation() -> None:
     """The new process may have lost records, so it must not inherit ISR membership."""
     cluster = Cluster(2)
