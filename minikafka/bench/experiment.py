@@ -22,7 +22,11 @@ class ExperimentFailed(Exception):
 
 
 class ClusterPlan(Struct):
-    """`[cluster]`: the arguments of `Cluster`, or the address of a running cluster."""
+    """`[cluster]`: the arguments of `Cluster`, or the address of a running cluster.
+
+    Attributes:
+        latency: the usual delay of each link between two nodes, or its bounds.
+    """
 
     brokers: _Few = 3
     config: _Configs = {}
@@ -37,6 +41,13 @@ class ClusterPlan(Struct):
     client_config: _Configs = {}
     commands: dict[str, str] = {}
     controllers: _Few | None = None
+    latency: _Seconds | _Between | None = None
+
+    @property
+    def latency_bounds_s(self) -> tuple[float, float]:
+        """The least and the greatest usual delay of a link between two nodes."""
+        least, greatest = self.latency if isinstance(self.latency, list) else [self.latency or 0.0] * 2
+        return least, greatest
 
 
 class TopicPlan(Struct):

@@ -20,7 +20,7 @@ from minikafka.core.base.placeholders import reject_unknown_placeholders
 
 CLIENTS_MAX = 200
 _PLACEHOLDERS = ("address", "addresses", "host", "port", "registry", "dir", "name", "free_port")
-_NOT_PROCESSES = ("racks", "voters", "version", "security", "schema_registry")
+_NOT_PROCESSES = ("racks", "voters", "version", "security", "schema_registry", "latency")
 
 
 class NeedsAiokafka(BadValue):
@@ -67,6 +67,8 @@ def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
     for name in (*_NOT_PROCESSES, "bootstrap_servers") if cluster.processes else ():
         if getattr(cluster, name):
             raise BadValue(("cluster", name), f"{name} does not work with processes = true")
+    if cluster.latency_bounds_s[0] > cluster.latency_bounds_s[1]:
+        raise BadValue(("cluster", "latency"), "latency has its bounds in the wrong order: put the lower one first")
     if cluster.controllers and cluster.voters:
         raise BadValue(("cluster", "controllers"), "give voters or controllers, not both")
     if cluster.bootstrap_servers is not None:

@@ -3,7 +3,7 @@
 import inspect
 import sys
 import tempfile
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
@@ -55,16 +55,29 @@ def wrap_local_cluster(cluster: AsyncCluster, plan: ClusterPlan, machines: objec
         machines: the simulation, in which a new broker needs a machine; None on sockets.
     """
 
+    brokers = brokers_of(cluster)
+
+    def set_usual_latency(nodes: Collection[int]) -> None:
+        """The run's history of faults never sees this delay, so it is neither drawn nor blamed."""
+        if nodes and any(plan.latency_bounds_s):
+            cluster.network.set_link(nodes, brokers.node_ids, latency=plan.latency_bounds_s)
+
     async def apply_fault(fault: Fault) -> Any:
         if isinstance(fault, Restart):
             return await broker_faults_of(cluster).start_process(fault)
-        result = fault.apply(machines if machines and fault.effect().adds_broker else cluster)
-        return await result if inspect.isawaitable(result) else result
+        effect = fault.effect()
+        delayed = [] if effect.heals_links else list(brokers.node_ids)
+        result = fault.apply(machines if machines and effect.adds_broker else cluster)
+        if inspect.isawaitable(result):
+            result = await result
+        set_usual_latency([node for node in brokers.node_ids if node not in delayed])
+        return result
 
-    brokers_of(cluster).clients.staggers_starts = False  # an experiment measures time
+    set_usual_latency(brokers.node_ids)
+    brokers.clients.staggers_starts = False  # an experiment measures time
     login = cluster.client_settings("java") if plan.security else None
     registry = cluster.schema_registry_url if plan.schema_registry else ""
-    return BenchCluster(cluster.bootstrap_servers, apply_fault, login, registry, brokers=brokers_of(cluster))
+    return BenchCluster(cluster.bootstrap_servers, apply_fault, login, registry, brokers=brokers)
 
 
 @asynccontextmanager

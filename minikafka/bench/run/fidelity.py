@@ -63,7 +63,7 @@ def _differences_of_settings(experiment: Experiment, config: BrokerConfig) -> _D
     if unused := configs_without_effect(plan.config):
         yield "configs-without-effect", f"minikafka ignores {format_list(unused)}"
     if config.release < "4.0" and experiment.faults:
-        how = f"the quorum, broker sessions and coordinators are those of {NEWEST_RELEASE}"
+        how = f"the quorum, the coordinators and most rules of broker sessions are those of {NEWEST_RELEASE}"
         if not config.rules.obeys_unclean_config:
             how += (
                 f", and {config.release} ignores unclean.leader.election.enable with KRaft, "
@@ -87,10 +87,9 @@ def _differences_of_steps(experiment: Experiment, config: BrokerConfig, history:
         if effect.is_frozen and injected.span.brokers and experiment.has_commands:
             how = "if your program uses Java transactions, a frozen coordinator ends it more often"
             yield "verifications-at-once", how
-        round_trip_ms = 2_000 * effect.delay_s
-        if config.broker_session_grace_ms and round_trip_ms > config.broker_heartbeat_interval_ms:
-            how = "it fences a broker whose round trip to the controller exceeds the heartbeat interval"
-            yield "short-heartbeats", how
+    delay_s = max([*experiment.cluster.latency_bounds_s, *(each.effect.delay_s for each in history.faults)])
+    if config.broker_session_grace_ms and 2_000 * delay_s > config.broker_heartbeat_interval_ms:
+        yield "short-heartbeats", "it fences a broker whose round trip to the controller exceeds the heartbeat interval"
 
 
 def _differences_of_faults(row: ExperimentRow, history: FaultHistory) -> _Differences:

@@ -96,7 +96,8 @@ def _leader_changes(partitions: list[TopicPartition], observations: Observations
                 stops = [each.span.at_s for each in history.faults if former.leader in each.effect.stops]
                 at_s = max((stop_s for stop_s in stops if term_s <= stop_s <= role.at_s), default=role.at_s)
                 if role.leader in former.isr:
-                    is_slow = history.at(at_s).fault_slowing_link(former.leader, role.leader) is not None
+                    slowed_by = history.at(at_s).fault_slowing_link(former.leader, role.leader)
+                    is_slow = slowed_by is not None or any(observations.experiment.cluster.latency_bounds_s)
                     yield _Exposure(at_s, f"{partition} lost its leader", link, is_slow)
                 term_s = role.at_s
             former = role
