@@ -171,6 +171,12 @@ class _Pause:
         topic, _, number = stall.partition.rpartition("-")
         self._partition = TopicPartition(topic, int(number))
         self._load_bytes = load_bytes(run.experiment, topic, stall.to_s)
+        # A reader waits for replication only if the topic gets new records.
+        self._is_written = (
+            any(plan.topic == topic for plan in run.experiment.producers)
+            or any(plan.writes_to == topic for plan in run.experiment.consumers)
+            or run.experiment.has_commands
+        )
         self._producers = [
             (client, client.plan)
             for client in run.clients
@@ -246,7 +252,10 @@ class _Pause:
         }
         for tenure in tenures:
             yield from during(tenure.from_s, tenure.to_s, of_members[tenure.member])
-        yield from self._on_route(Route(None, partition, is_read=True, load_bytes=self._load_bytes))
+        yield from self._on_route(self._route_of_reads(None))
+
+    def _route_of_reads(self, client: str | None) -> Route:
+        return Route(client, self._partition, needs_isr=self._is_written, is_read=True, load_bytes=self._load_bytes)
 
     def _without_working_member(
         self, group: str, members: Mapping[str, tuple[LoadClient, ConsumerPlan]], first_assigned_s: float
@@ -284,7 +293,7 @@ class _Pause:
         partition = self._partition
         yield from downtimes(client, self._history)
         yield from held_fetch(client, partition, self._stall, self._run.experiment, self._run.ledger)
-        route = Route(client.name, partition, is_read=True, idle_s=_FETCH_WAIT_S, load_bytes=self._load_bytes)
+        route = self._route_of_reads(client.name)._replace(idle_s=_FETCH_WAIT_S)
         yield from self._on_route(route)
         commits = CommitPolicy.parse(plan.commit)
         waits_for_commits = is_transactional(plan) or (commits.every and commits.waits)
