@@ -6,7 +6,7 @@ Only a library that is used gets imported.
 
 import inspect
 import zlib
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from importlib import import_module
 from importlib.util import find_spec
 from typing import Any, NamedTuple
@@ -38,6 +38,8 @@ _LIBRDKAFKA_NAMES = """acks batch.size batch.num.messages compression.type deliv
     metadata.max.age.ms"""
 LIBRDKAFKA_NAMES = _LIBRDKAFKA_NAMES.split()
 """Frequent names, for a hint. librdkafka does not list its names."""
+_LIBRDKAFKA_DEFAULTS = {"acks": "all", "enable.idempotence": False, "request.timeout.ms": 30_000}
+"""The defaults of the settings that the built-in experiments may repeat."""
 _CODECS = ("gzip", "snappy", "lz4", "zstd")
 _NUMBERS = (".ms", ".bytes", ".size", ".records", ".per.connection", "retries")
 """The endings of the settings whose values are numbers. The Python libraries find a text only when they use it."""
@@ -201,7 +203,7 @@ def transactional_id_of(plan: ClientPlan, name: str) -> str:
 
 def is_idempotent(plan: ProducerPlan) -> bool:
     """Return True if the brokers discard the producer's retries of a stored batch."""
-    default = plan.client == "kafka-python" and _kafka_python_default("enable_idempotence")
+    default = plan.client == "kafka-python" and library_default(plan, "enable.idempotence")
     is_set = client_setting_value(plan, "enable.idempotence", default and acks_of(plan) == -1)
     return is_transactional(plan) or bool(is_set)
 
@@ -222,15 +224,27 @@ def acks_of(plan: ProducerPlan) -> int:
     """Return 0, 1, or -1 for all; without the setting, the default of the library."""
     default = -1
     if plan.client == "kafka-python":
-        default = _kafka_python_default("acks")
+        default = library_default(plan, "acks")
     elif plan.client == "aiokafka" and not is_idempotent(plan):
         default = 1
     acks = client_setting_value(plan, "acks", client_setting_value(plan, "request.required.acks", default))
     return -1 if acks == "all" else int(acks)
 
 
-def _kafka_python_default(name: str) -> Any:
-    return import_module("kafka").KafkaProducer.DEFAULT_CONFIG.get(name)
+def library_default(plan: ClientPlan, name: str) -> Any:
+    """Return the default of a setting, by Kafka's name; None if it is unknown."""
+    if plan.client == "confluent-kafka":
+        return _LIBRDKAFKA_DEFAULTS.get(name)
+    return _python_client_defaults(plan).get(name.replace(".", "_"))
+
+
+def _python_client_defaults(plan: ClientPlan) -> Mapping[str, Any]:
+    kind = "KafkaConsumer" if isinstance(plan, ConsumerPlan) else "KafkaProducer"
+    module = import_module(_MODULES[plan.client])
+    if plan.client == "kafka-python":
+        return dict(getattr(module, kind).DEFAULT_CONFIG)
+    parameters = inspect.signature(getattr(module, f"AIO{kind}")).parameters
+    return {name: parameter.default for name, parameter in parameters.items()}
 
 
 def to_dotted_setting_name(name: str) -> str:
@@ -261,11 +275,7 @@ def setting_names_of(plan: ClientPlan) -> Collection[str]:
     """Return the dotted names of a library's settings; for confluent-kafka, only the frequent ones."""
     if plan.client == "confluent-kafka":
         return LIBRDKAFKA_NAMES
-    kind = "KafkaConsumer" if isinstance(plan, ConsumerPlan) else "KafkaProducer"
-    module = import_module(_MODULES[plan.client])
-    if plan.client == "kafka-python":
-        return list(map(to_dotted_setting_name, getattr(module, kind).DEFAULT_CONFIG))
-    return list(map(to_dotted_setting_name, inspect.signature(getattr(module, f"AIO{kind}")).parameters))
+    return list(map(to_dotted_setting_name, _python_client_defaults(plan)))
 
 
 def _validate_with_librdkafka(name: str, value: Any) -> None:

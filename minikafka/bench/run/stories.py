@@ -42,10 +42,11 @@ CPU_PART_MAX = 0.9  # an event loop can use only one core, so it is then nearly 
 STALLED_PART_MAX = 0.1  # stalls of the machine count as pauses and latency of the cluster
 _KAFKA_TIMEOUTS_MS = {
     "broker.session.timeout.ms": 9_000,
-    "replica.lag.time.max.ms": 30_000,
     "controller.quorum.fetch.timeout.ms": 2_000,
 }
 """The defaults that decide how long a failover takes."""
+_SESSION_CONFIGS = ("broker.session.timeout.ms", "broker.heartbeat.interval.ms")
+"""If the file sets one of these, it has chosen the length of a failover."""
 _COUNTED = {"lost": "lost records", "duplicated": "duplicates", "reordered": "records out of order"}
 _LIMITS = {"busy-brokers": "The brokers were", "stalled-machine": "The machine was"}
 _NEVER = 2**63 - 1
@@ -468,12 +469,14 @@ def describe_implicit_settings(
     experiment: Experiment, broker: Mapping[str, str], topics: Mapping[str, Mapping[str, str]]
 ) -> Iterator[Explanation]:
     """Yield the settings that the file does not show, given the configs of a broker and the topics."""
+    cluster = experiment.cluster
     shorter = [
         f"{name}={broker[name]} (Kafka: {default})"
         for name, default in _KAFKA_TIMEOUTS_MS.items()
-        if broker.get(name, "").isdecimal() and int(broker[name]) < default
+        if broker.get(name, "").isdecimal() and int(broker[name]) < default and name not in cluster.config
     ]
-    if shorter and experiment.faults:
+    is_our_session = cluster.defaults == "minikafka" and not any(name in cluster.config for name in _SESSION_CONFIGS)
+    if shorter and experiment.faults and is_our_session and cluster.bootstrap_servers is None:
         faster = "Failovers are faster than with Kafka's"
         yield Explanation(
             "condition",
@@ -548,7 +551,7 @@ def describe_unused_settings(experiment: Experiment) -> Iterator[Explanation]:
         names = ["client_config", "commands"]
         words = "Without bootstrap_servers, the run did not use {}."
     else:
-        names = ["brokers", "config", "racks", "voters", "controllers", "version", "defaults", "security"]
+        names = ["brokers", "config", "racks", "voters", "controllers", "version", "defaults", "security", "latency"]
         words = "The running cluster kept its own {}."
     if unused := [name for name in names if getattr(plan, name) != getattr(default, name)]:
         yield note("unused-keys", *unused, text=words.format(format_list(unused)))

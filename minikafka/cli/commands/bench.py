@@ -51,6 +51,12 @@ _RUN_OPTIONS = (
     ),
 )
 _seed_option = option("--seed", type=SEED, default=0, help="Seed for the experiment's random choices.")
+_defaults_option = option(
+    "--defaults",
+    metavar="minikafka|kafka",
+    help="The brokers have Kafka's timeouts unless you pass 'minikafka', whose short timeouts make a run in real time "
+    "quick. 'kafka' also keeps minikafka from adjusting the configs that depend on a timeout that you set.",
+)
 _acks_option = option("--acks", default="1,all", metavar="0,1,all", help="Values of the producer's acks to compare.")
 _client_option = option(
     "--client", default="aiokafka", metavar="aiokafka|confluent-kafka|kafka-python", help="Client library to use."
@@ -150,7 +156,7 @@ def _run_built_in(name: str, options: dict[str, Any]) -> int:
     help="Run each broker in its own process. Only the faults kill and pause are then available.",
 )
 @_faults_option(3)
-@_rate_option(500)
+@_rate_option(50)
 @option(
     "--lag",
     type=Number(int, 0, 900),
@@ -160,6 +166,7 @@ def _run_built_in(name: str, options: dict[str, Any]) -> int:
 )
 @option("--idempotence", default="off", metavar="on,off", help="The producer's enable.idempotence.")
 @option("--config", multiple=True, metavar="KEY=VALUE", help="Set a broker config. Can be repeated.")
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_failover(**options: Any) -> int:
@@ -182,7 +189,8 @@ def bench_failover(**options: Any) -> int:
 )
 @option("--seconds", type=Number(float, 0.1), default=2.0, help="Length of each measurement, in seconds.")
 @_client_option
-@_rate_option(300)
+@_rate_option(50)
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_slow_follower(**options: Any) -> int:
@@ -194,7 +202,8 @@ def bench_slow_follower(**options: Any) -> int:
 @_acks_option
 @option("--how", default="shutdown,kill", metavar="shutdown,kill", help="Shut each broker down cleanly, or kill it.")
 @_client_option
-@_rate_option(300)
+@_rate_option(50)
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_rolling_restart(**options: Any) -> int:
@@ -206,7 +215,7 @@ def bench_rolling_restart(**options: Any) -> int:
 @_unclean_option("off,on")
 @_faults_option(1)
 @_client_option
-@_rate_option(300)
+@_rate_option(50)
 @option(
     "--fault",
     default="power",
@@ -214,6 +223,7 @@ def bench_rolling_restart(**options: Any) -> int:
     help="How that replica fails. A killed broker keeps its data, so only an unclean election loses records. A power "
     "loss also destroys its unflushed data, so both settings lose records.",
 )
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_unclean(**options: Any) -> int:
@@ -225,7 +235,8 @@ def bench_unclean(**options: Any) -> int:
 @_commit_option("each,auto-1000")
 @option("--faults", type=Number(int, 1, 100), default=2, help="Number of times to kill the coordinator.")
 @_client_option
-@_rate_option(200)
+@_rate_option(50)
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_coordinator(**options: Any) -> int:
@@ -240,6 +251,7 @@ def bench_coordinator(**options: Any) -> int:
     metavar="eager,cooperative,consumer",
     help="Rebalance protocols to compare. 'consumer' is the KIP-848 protocol.",
 )
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_rebalance(**options: Any) -> int:
@@ -253,7 +265,7 @@ def bench_rebalance(**options: Any) -> int:
 @option(
     "--rate",
     type=Number(int, 1, 20_000),
-    default=1000,
+    default=200,
     help="Records to produce per second while the consumer is being killed and restarted.",
 )
 @option("--seconds", type=Number(float, 0.1), default=2.0, help="Length of the throughput measurement, in seconds.")
@@ -272,6 +284,7 @@ def bench_rebalance(**options: Any) -> int:
     help="Measure this cluster instead of starting a new one.",
 )
 @_client_option
+@_defaults_option
 @_seed_option
 @_run_options
 def bench_commit_frequency(**options: Any) -> int:

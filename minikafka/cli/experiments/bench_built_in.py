@@ -8,6 +8,7 @@ from typing import Any
 from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import metric_paths_by_column_title
 from minikafka.bench.file.built_in_files import built_in_experiment_files
+from minikafka.bench.file.changed_settings import describe_changed_settings
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.sweep_run import RunOptions
 from minikafka.cli.arguments.parsing import is_whole_number, parse_choice, parse_key_value_pairs
@@ -49,6 +50,7 @@ _KEYS: dict[str, dict[str, str]] = {
 _CHOICES: dict[str, dict[str, str | int]] = {
     "acks": {"0": "0", "1": "1", "all": "all", "-1": "all"},
     "client": {name: name for name in _CLIENTS},
+    "defaults": {name: name for name in ("minikafka", "kafka")},
     "fault": {**{name: name for name in _FAULTS}, "crash": "kill"},
     "how": {"shutdown": "shut down", "kill": "killed", "crash": "killed"},
     "idempotence": {"on": "on", "off": "off"},
@@ -85,12 +87,16 @@ def run_built_in_experiment(
         derived = _DERIVED[name](flags) if name in _DERIVED else {}
         plain = {
             key: _parse_flag_value(flag, flags[flag], is_list=key.startswith("sweep."))
-            for key, flag in _KEYS[name].items()
+            for key, flag in (_KEYS[name] | {"cluster.defaults": "defaults"}).items()
             if flags[flag] is not None
         }
         # Later changes win: `--config` replaces a sweep of the same config.
         changes = {"seed": seed, **plain, **derived, **parse_set_options(settings)}
     results = run_experiment_file(command, file, changes, output, options)
+    sweep = parse_and_expand_sweep(file.read_text("utf-8"), file, changes)
+    changed_settings = describe_changed_settings(sweep)
+    for row in results.rows:
+        row.explanations += changed_settings
     if name in ("failover", "unclean"):
         return print_results_and_write_reports(command, results, output)
     if name == "commit-frequency":
@@ -98,7 +104,7 @@ def run_built_in_experiment(
         spans = _records_per_commit_by_policy(flags)
         for row in results.rows:
             row.add_given_figure(title, spans.get(row.setting["commit"]))
-    columns = metric_paths_by_column_title(parse_and_expand_sweep(file.read_text("utf-8"), file, changes)[0].experiment)
+    columns = metric_paths_by_column_title(sweep[0].experiment)
     bars = next(iter(columns.items()))
     return print_results_and_write_reports(command, results, output, bars=bars)
 
@@ -165,7 +171,8 @@ def _commit_frequency_settings_from_flags(flags: Mapping[str, Any]) -> dict[str,
         choice = {"consumers.commit": name, "faults.crash.after": [span_s, 2 * span_s]}
         changes[f"choices.commit.{name}"] = choice
     after_speed = ("consumers.fast.stop", "producers.start", "faults.speed.seconds")
-    return changes | dict.fromkeys(after_speed, flags["seconds"] + 0.5)
+    join_s = 0.5 if flags["defaults"] == "minikafka" else 3.5  # covers group.initial.rebalance.delay.ms
+    return changes | {"warm_up": join_s} | dict.fromkeys(after_speed, flags["seconds"] + join_s)
 
 
 _DERIVED = {

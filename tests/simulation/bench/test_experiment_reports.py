@@ -330,3 +330,10 @@ def test_defaults_of_the_fixture_make_a_failover_short_and_are_noted():
     row = run(text)
     assert row.new_leader_s < 1.5
     assert any("Failovers are faster" in condition for condition in row.conditions)
+
+
+@pytest.mark.parametrize("defaults", [{}, {"defaults": "minikafka"}])
+def test_timeouts_that_the_file_has_chosen_are_not_noted(defaults):
+    cluster = {**defaults, "config": {"broker.session.timeout.ms": 3000, "replica.lag.time.max.ms": 10_000}}
+    row = run(file_of([ROWS_BY_NAME["kill / leader"]], "plain", seconds=4, cluster=cluster))
+    assert "short-timeouts" not in [each.kind for each in row.explanations]
