@@ -57,7 +57,7 @@ def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Obs
             continue
         acks = acks_of(plan)
         partitions = [TopicPartition(plan.topic, number) for number in dict.fromkeys(plan.partitions)]
-        failovers = _while_running(plan, row, _leader_changes(partitions, observations))
+        failovers = _while_running(plan, row, _leader_changes(partitions, observations, cluster))
         if failovers and acks != -1 and not figures.lost:
             yield _describe("risk-of-loss", plan.name, acks, failovers, cluster)
         # Only a write that waits for replication can reach the next leader before it is acknowledged.
@@ -69,7 +69,7 @@ def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Obs
         if group.writes_to and has_acks_1 and row.groups[group.group].results_missing == 0:
             count = experiment.topics[group.writes_to].partitions
             partitions = [TopicPartition(group.writes_to, number) for number in range(count)]
-            if failovers := _while_running(group, row, _leader_changes(partitions, observations)):
+            if failovers := _while_running(group, row, _leader_changes(partitions, observations, cluster)):
                 yield _describe("risk-to-results", group.name, 1, failovers, cluster)
 
 
@@ -82,7 +82,9 @@ def _while_running(plan: ClientPlan, row: ExperimentRow, exposures: Iterator[_Ex
     return [each for each in exposures if plan.start <= each.at_s <= min(plan.stop or math.inf, row.seconds)]
 
 
-def _leader_changes(partitions: list[TopicPartition], observations: Observations) -> Iterator[_Exposure]:
+def _leader_changes(
+    partitions: list[TopicPartition], observations: Observations, cluster: ClusterPlan
+) -> Iterator[_Exposure]:
     """Yield each time at which a leader stopped working, if an in-sync follower then replaced it."""
     history = observations.history
     for partition in partitions:
@@ -97,7 +99,7 @@ def _leader_changes(partitions: list[TopicPartition], observations: Observations
                 at_s = max((stop_s for stop_s in stops if term_s <= stop_s <= role.at_s), default=role.at_s)
                 if role.leader in former.isr:
                     slowed_by = history.at(at_s).fault_slowing_link(former.leader, role.leader)
-                    is_slow = slowed_by is not None or any(observations.experiment.cluster.latency_bounds_s)
+                    is_slow = slowed_by is not None or any(cluster.latency_bounds_s)
                     yield _Exposure(at_s, f"{partition} lost its leader", link, is_slow)
                 term_s = role.at_s
             former = role
