@@ -97,9 +97,10 @@ def main() -> int:
         unclean_election(page)
         record_search(page)
         browser.close()
-    experiment = FOLDER.parents[1] / "examples" / "experiments" / "pause-or-loss.toml"
-    if code := run_command(["bench", "run", str(experiment), "--virtual", f"--chart={FOLDER / 'pause-or-loss.svg'}"]):
-        return code
+    for name in ("pause-or-loss", "two-timeouts"):
+        experiment = FOLDER.parents[1] / "examples" / "experiments" / f"{name}.toml"
+        if code := run_command(["bench", "run", str(experiment), "--virtual", f"--chart={FOLDER / name}.svg"]):
+            return code
     size = max(path.stat().st_size for path in FOLDER.glob("*.png"))
     print(f"the largest picture has {size:,} bytes; the limit is {BYTES_MAX:,}")
     return int(size > BYTES_MAX)

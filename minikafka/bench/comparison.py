@@ -1,12 +1,13 @@
 """Summarizes the runs of each row, and says which differences between rows exceed chance. Pure."""
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from statistics import median
 from typing import NamedTuple
 
-from minikafka.bench.figures import count_records_that_could_change, format_metric, metric_value
+from minikafka.bench.figures import count_records_that_could_change, format_metric, metric_value, round_metric
 from minikafka.bench.rank_test import compare_ranks
+from minikafka.bench.report.labels import name_rows
 from minikafka.bench.results import (
     Comparison,
     ExperimentResults,
@@ -121,11 +122,21 @@ def describe_comparisons(comparisons: Sequence[Comparison]) -> Iterator[str]:
 
 
 def describe_comparisons_briefly(results: ExperimentResults) -> Iterator[str]:
-    """Yield the verdicts without the values and the equal figures, which the table shows."""
-    for comparison in results.comparisons:
-        equal = [title for title, figure in comparison.figures.items() if figure.verdict == "equal"]
-        verdicts = _describe_verdicts(results, comparison, equal, has_values=False)
-        yield _label(results, comparison) + " ".join(verdicts)
+    """Yield the verdicts without the values and the equal figures, which the table shows.
+
+    The comparisons of the same two values share a sentence if they have the same verdicts.
+    """
+    alike: dict[Hashable, list[Comparison]] = {}
+    for each in results.comparisons:
+        pair = [results.summaries[index] for index in (each.row, each.against)]
+        title = _title_of_key(results, each)
+        verdicts = tuple((name, figure.verdict) for name, figure in each.figures.items())
+        cut_short = tuple(name for summary in pair for name, figure in summary.figures.items() if figure.cut_short)
+        alike.setdefault((title, *(summary.setting[title] for summary in pair), verdicts, cut_short), []).append(each)
+    for comparisons in alike.values():
+        first = comparisons[0]
+        equal = [title for title, figure in first.figures.items() if figure.verdict == "equal"]
+        yield _label(results, *comparisons) + " ".join(_describe_verdicts(results, first, equal, has_values=False))
     if results.comparisons:
         yield f"A difference counts if p < {LEVEL}; others may still be real.{_advise_runs(results.comparisons)}"
 
@@ -150,18 +161,19 @@ def _compare_two_rows(results: ExperimentResults, against: int, row: int, axis: 
     return Comparison(row, against, list(second.settings)[axis], figures, "")
 
 
-def _label(results: ExperimentResults, comparison: Comparison) -> str:
-    first = results.summaries[comparison.against]
-    second = results.summaries[comparison.row]
-    key = list(second.setting)[list(second.settings).index(comparison.key)]
-    others = [
-        f"{name}={value}"
-        for name, value in second.setting.items()
-        if name != key and any(summary.setting[name] != value for summary in results.summaries)
-    ]
-    label = f"{key}={second.setting[key]} against {first.setting[key]}"
-    label += f", with {', '.join(others)}" if others else ""
-    return f"{label}: "
+def _title_of_key(results: ExperimentResults, comparison: Comparison) -> str:
+    summary = results.summaries[comparison.row]
+    return list(summary.setting)[list(summary.settings).index(comparison.key)]
+
+
+def _label(results: ExperimentResults, *comparisons: Comparison) -> str:
+    """Return the two values of some comparisons, and the other settings of their rows."""
+    key = _title_of_key(results, comparisons[0])
+    first, second = (results.summaries[index].setting[key] for index in (comparisons[0].against, comparisons[0].row))
+    peers = [index for index, summary in enumerate(results.summaries) if summary.setting[key] == second]
+    settings = [results.summaries[index].setting for index in peers]
+    others = "; ".join(name_rows(settings, [peers.index(each.row) for each in comparisons], all_rows="any settings"))
+    return f"{key}={second} against {first}" + (f", with {others}: " if others else ": ")
 
 
 class _Sample(NamedTuple):
@@ -183,7 +195,7 @@ def _values_as_shown(results: ExperimentResults, summary: RowSummary, title: str
         return None
     if any(count_records_that_could_change(run, figure.path) for run in runs):
         return None
-    values = [float(format_metric(figure.path, metric_value(run, figure.path))) for run in runs]
+    values = [round_metric(figure.path, metric_value(run, figure.path)) or 0.0 for run in runs]
     highest = [math.inf if figure.path in run.lower_bounds else value for run, value in zip(runs, values, strict=True)]
     return _Sample(values, highest)
 

@@ -257,6 +257,7 @@ class Explanation(Struct, frozen=True):
         text: the finding with its evidence and its cure.
         brief: a shorter text that depends only on `kind` and `about`, so that rows can share it; empty if there is none.
         cure: the cure that goes with `brief`.
+        gist: the finding without the brokers that a fault has hit, for rows that differ only in these.
     """
 
     level: Literal["delay", "warning", "unexplained", "note", "condition"]
@@ -265,6 +266,7 @@ class Explanation(Struct, frozen=True):
     text: str
     brief: str = ""
     cure: str = ""
+    gist: Explanation | None = None
 
     @property
     def subject(self) -> tuple[str, ...]:
@@ -472,6 +474,11 @@ class ExperimentResults(Struct):
     summaries: list[RowSummary] = []
     comparisons: list[Comparison] = []
     comparison_method: str = ""
+
+    @property
+    def runs_of_rows(self) -> list[list[ExperimentRow]]:
+        """The runs of each summary."""
+        return [[self.rows[index] for index in summary.rows] for summary in self.summaries]
 
     def as_dict(self) -> dict[str, Any]:
         """Return the content of the JSON file."""

@@ -8,6 +8,7 @@ from minikafka.bench.results import (
     ExperimentResults,
     ExperimentRow,
     FaultSpan,
+    GroupFigures,
     RoleChange,
     RowStory,
     Series,
@@ -34,7 +35,8 @@ def paused_row(pause_s: float, *, rate: int = 500, seconds: int = 12, lost: int 
     )
     return ExperimentRow(
         setting={f"client{text}": f"aiokafka{text}", "rate": f"{rate}{text}"},
-        figures={"lost": str(lost), f"pause (s){text}": f"{pause_s:,.2f}{text}"},
+        longest_pause_s=pause_s,
+        groups={group: GroupFigures()},
         sentence=f"Writes paused for {pause_s} s.{text}",
         seconds=seconds,
         lost=lost,
@@ -57,12 +59,13 @@ def paused_row(pause_s: float, *, rate: int = 500, seconds: int = 12, lost: int 
         story=story if lost else None,
         explanations=[note("late", text=f"The load generator was late.{text}")] if lost else [],
         unmet=[f"{lost} records were lost.{text}"] if lost else [],
-        violations=[f"A record with acks=all is missing.{text}"] if lost else [],
+        violations=["lost-write"] if lost else [],
     )
 
 
-def results_of(*rows: ExperimentRow, text: str = "") -> ExperimentResults:
-    """Return results with these rows."""
+def results_of(*rows: ExperimentRow, text: str = "", figures: dict[str, str] | None = None) -> ExperimentResults:
+    """Return results with one run of each of these rows. `figures` has the paths of the columns, by their titles."""
+    paths = figures or {"lost": "lost", f"pause (s){text}": "longest_pause_s"}
     return ExperimentResults(
         f"What does a crash cost?{text}",
         f"crash{text}",
@@ -70,6 +73,7 @@ def results_of(*rows: ExperimentRow, text: str = "") -> ExperimentResults:
         source=f"seconds = 12\n# {text}\n",
         changes=[f"seconds=12{text}"],
         versions={f"minikafka{text}": f"0.1.0{text}"},
+        summaries=[summarize_row(rows, [index], paths) for index in range(len(rows))],
     )
 
 

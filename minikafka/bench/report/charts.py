@@ -1,109 +1,122 @@
-"""Draws the results of an experiment as SVG documents."""
+"""Draws the results of an experiment as one picture, which is no higher than it is wide."""
 
 from collections.abc import Sequence
+from itertools import batched
 
-from minikafka.bench.comparison import summarize_figure
 from minikafka.bench.report import curves
-from minikafka.bench.report.labels import row_names, shared_settings_text, text_width, truncate_to_width
+from minikafka.bench.report.bars import draw_bars
+from minikafka.bench.report.drawing import BOLD, LINE, Drawing, draw_lines, placed, text_width, wrap_to_width
+from minikafka.bench.report.labels import row_names, shared_settings_text
+from minikafka.bench.report.short_form import describe_conditions
 from minikafka.bench.report.shown_rows import rows_to_show
-from minikafka.bench.report.timeline import STYLE, Timeline
-from minikafka.bench.results import ExperimentResults
-from minikafka.harness.axes import format_number, linear_axis
-from minikafka.harness.page import DRAWING_STYLE, Markup, html_element, inline_light_theme_colours
+from minikafka.bench.report.table import Table, build_table, describe_figures
+from minikafka.bench.report.timeline import STYLE as TIMELINE_STYLE
+from minikafka.bench.report.timeline import Timeline
+from minikafka.bench.results import ExperimentResults, ExperimentRow
+from minikafka.harness.page import DRAWING_STYLE, Markup, html_element, inline_light_theme_colours, join_markup
 
+STYLE = TIMELINE_STYLE + curves.STYLE
 _WIDTH = 960
 _MARGIN = 24
-_HEAD = 60
-_INNER = _WIDTH - 2 * _MARGIN
-_ROW = 34
-_NAMES_MAX = 480
-_VALUES = 110
+PICTURE_WIDTH = _WIDTH - 2 * _MARGIN
+_TIMELINES_MAX = 4
+_PICTURE_HEIGHT = 680
+"""Panels are fitted into this height, and timelines that would exceed it stand side by side."""
+_TIMELINES_HEIGHT_MAX = 800
+_NARROW_HEIGHT = 4_000
+_GAP = 24
+_TITLE_LINE = 22
+_TEXT_LINES_MAX = 4
+_PARAGRAPH_LINES_MAX = 20
 
 
-def render_timeline_chart(results: ExperimentResults) -> str:
-    """Draw the throughput, the faults and the pauses of each row, on the same scales.
-
-    The curves of a numeric sweep come first. With several runs, they replace the rows, each of which shows only one.
-    """
-    rows = rows_to_show(results)
-    has_runs = len(rows) < len(results.rows)
-    parts = []
-    top = 0
-    if (sweep := curves.find_curves(results)) is not None:
-        shapes, top = sweep.draw(_INNER)
-        parts.append(html_element("g", "", shapes))
-        top += 16
-        if has_runs:
-            return _render_svg(results.title, shared_settings_text(rows), top, parts)
-    timeline = Timeline(rows, _INNER, is_brief=True)
-    for row_name, row in zip(row_names(rows), rows, strict=True):
-        name = f"{row_name}, worst run" if has_runs else row_name
-        shapes, height = timeline.draw(row)
-        parts.append(html_element("text", "head", truncate_to_width(name, _INNER - 160), x=0, y=top + 12))
-        if row.lost is not None:
-            kind, count = ("loss", f"{row.lost:,}") if row.lost else ("quiet", "none")
-            position = {"x": _INNER, "y": top + 12}
-            parts.append(html_element("text", kind, f"{count} lost", text_anchor="end", **position))
-        parts.append(html_element("g", "", shapes, transform=f"translate(0 {top + 20})"))
-        top += height + 44
-    return _render_svg(results.title, shared_settings_text(rows), top, parts)
-
-
-def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
-    """Draw one figure as a bar for each row. The bar of a row that lost records is red.
-
-    Args:
-        results: the rows.
-        figure: a key of `row.figures`, whose text labels the bar.
-        path: the path of the same figure, for example `latency_ms.p50`. Its median is the bar's length.
-    """
-    rows = rows_to_show(results)
-    names = row_names(rows)
-    texts = [row.figures[figure] for row in rows]
-    runs_by_row = [[results.rows[index] for index in summary.rows] for summary in results.summaries]
-    numbers = [float(summarize_figure(path, runs).median or 0) for runs in runs_by_row or [[row] for row in rows]]
-    is_whole = all(number.is_integer() for number in numbers)
-    left = min(max([0.0, *map(text_width, names)]), _NAMES_MAX) + 12
-    length = _INNER - left - min(max([_VALUES, *map(text_width, texts)]), 2 * _VALUES)
-    bottom = len(rows) * _ROW
-    axis = linear_axis(max([0.0, *numbers]), int(length // 70), 1 if is_whole else 0.001)
-    parts = []
-    for tick in axis.ticks:
-        x = left + axis.fraction_along_axis(tick) * length
-        parts += [
-            html_element("line", "grid", x1=x, x2=x, y1=0, y2=bottom + 4),
-            html_element("text", "tick", format_number(tick), x=x, y=bottom + 18, text_anchor="middle"),
-        ]
-    for index, row in enumerate(rows):
-        top = index * _ROW + 5
-        width = max(axis.fraction_along_axis(numbers[index]) * length, 1.0)
-        bar = (
-            html_element("title", "", f"{names[index]}. {row.sentence}"),
-            html_element("text", "", truncate_to_width(names[index], _NAMES_MAX), x=0, y=top + 16),
-            html_element("rect", "loss" if row.lost else "bar", x=left, y=top, width=width, height=24),
-            html_element(
-                "text", "", truncate_to_width(texts[index], _INNER - left - width), x=left + width + 8, y=top + 16
-            ),
-        )
-        parts.append(html_element("g", "", *bar))
-    legend = "red: records were lost" if any(row.lost for row in rows) else ""
-    subtitle = "; ".join(filter(None, (figure, legend, shared_settings_text(rows))))
-    return _render_svg(results.title, subtitle, bottom + 36, parts)
-
-
-def _render_svg(title: str, subtitle: str, height: int, parts: Sequence[Markup]) -> str:
-    height += _HEAD
+def render_chart(results: ExperimentResults) -> str:
+    """Return an SVG document with the title, the picture, and what a reader needs to judge it."""
+    table = build_table(results)
+    drawing = _draw(results, table, PICTURE_WIDTH)
+    title = wrap_to_width(results.title, PICTURE_WIDTH * 0.7, 2)
+    shapes = [html_element("text", "title", line, x=0, y=30 + n * _TITLE_LINE) for n, line in enumerate(title)]
+    top = 16 + len(title) * _TITLE_LINE
+    shared = wrap_to_width(shared_settings_text(results.rows), PICTURE_WIDTH, 1)
+    shapes += draw_lines("quiet", shared, 0, top)
+    top += len(shared) * LINE + 10
+    shapes.append(placed("", 0, top, *drawing.shapes))
+    top += drawing.height
+    paragraphs = (" ".join(describe_conditions(results)), " ".join(drawing.remarks), table.describe_equal_figures())
+    for kind, text in zip(("", "quiet", "quiet"), paragraphs, strict=True):
+        if room := min(_TEXT_LINES_MAX, (_WIDTH - top - 12) // LINE):
+            lines = wrap_to_width(text, PICTURE_WIDTH, room)
+            shapes += draw_lines(kind, lines, 0, top)
+            top += len(lines) * LINE
     document = html_element(
         "svg",
         "",
-        html_element("title", "", title),
-        html_element("style", "", inline_light_theme_colours(DRAWING_STYLE + STYLE + curves.STYLE)),
-        html_element("rect", "paper", width=_WIDTH, height=height),
-        html_element("text", "title", truncate_to_width(title, _INNER * 0.75), x=_MARGIN, y=26),
-        html_element("text", "quiet", truncate_to_width(subtitle, _INNER), x=_MARGIN, y=44),
-        html_element("g", "", *parts, transform=f"translate({_MARGIN} {_HEAD})"),
+        html_element("title", "", results.title),
+        html_element("style", "", inline_light_theme_colours(DRAWING_STYLE + STYLE)),
+        html_element("rect", "paper", width=_WIDTH, height=top + 12),
+        placed("", _MARGIN, 0, *shapes),
         xmlns="http://www.w3.org/2000/svg",
-        viewBox=f"0 0 {_WIDTH} {height}",
+        viewBox=f"0 0 {_WIDTH} {top + 12}",
         role="img",
     )
     return f"{document}\n"
+
+
+def draw_picture(results: ExperimentResults, table: Table, width: int) -> tuple[Markup, int]:
+    """Return the shapes and the height of the picture alone, for a page."""
+    drawing = _draw(results, table, width)
+    lines = wrap_to_width(" ".join(drawing.remarks), width, _PARAGRAPH_LINES_MAX)
+    shapes = [*drawing.shapes, *draw_lines("quiet", lines, 0, drawing.height)]
+    return join_markup(shapes), drawing.height + len(lines) * LINE
+
+
+def _draw(results: ExperimentResults, table: Table, width: int) -> Drawing:
+    """Return the timelines of a few rows, or else a comparison of the rows.
+
+    A timeline shows only one run, so curves replace it if the rows have several.
+    """
+    rows = rows_to_show(results)
+    has_runs = len(rows) < len(results.rows)
+    sweep = curves.find_curves(table)
+    is_narrow = width < PICTURE_WIDTH
+    if len(rows) <= _TIMELINES_MAX and not (has_runs and sweep):
+        for across, height_max in (
+            [(1, _NARROW_HEIGHT)] if is_narrow else [(1, _PICTURE_HEIGHT), (2, _TIMELINES_HEIGHT_MAX)]
+        ):
+            drawing = _draw_timelines(rows, table, width, across)
+            if drawing.height <= height_max:
+                remarks = ["A timeline shows the worst run of its row, and a figure the median of all its runs."]
+                return drawing._replace(remarks=remarks if has_runs else [])
+    height_max = _NARROW_HEIGHT if is_narrow else _PICTURE_HEIGHT
+    return sweep.draw(width, height_max) if sweep else draw_bars(table, width, height_max)
+
+
+def _draw_timelines(rows: Sequence[ExperimentRow], table: Table, width: int, across: int) -> Drawing:
+    """Draw the throughput, the faults and the pauses of each row on the same scales, below its figures."""
+    own_width = (width - _GAP * (across - 1)) // across
+    timeline = Timeline(rows, own_width, is_brief=True)
+    names = row_names(rows)
+    shapes = []
+    top = 0
+    for band in batched(range(len(rows)), across, strict=False):
+        heads = [_draw_head(names[index], rows[index], table, index, own_width) for index in band]
+        head_height = max(head.height for head in heads)
+        for place, (index, head) in enumerate(zip(band, heads, strict=True)):
+            curves_of_row, height = timeline.draw(rows[index])
+            below = placed("", 0, head_height, curves_of_row)
+            shapes.append(placed("", place * (own_width + _GAP), top, *head.shapes, below))
+        top += head_height + height + 12
+    return Drawing(shapes, top)
+
+
+def _draw_head(name: str, row: ExperimentRow, table: Table, index: int, width: int) -> Drawing:
+    loss = "" if row.lost is None else f"{row.lost:,} lost" if row.lost else "none lost"
+    title = wrap_to_width(name, (width - text_width(loss) - 8) / BOLD, 3)
+    lines = wrap_to_width(describe_figures(table.columns, index), width, _TEXT_LINES_MAX)
+    shapes = [
+        html_element("path", "grid", d=f"M0 0h{width}"),
+        *draw_lines("head", title, 0, 4),
+        html_element("text", "loss" if row.lost else "quiet", loss, x=width, y=16, text_anchor="end"),
+        *draw_lines("", lines, 0, 4 + len(title) * LINE),
+    ]
+    return Drawing(shapes, (len(title) + len(lines)) * LINE + 8)

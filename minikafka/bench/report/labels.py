@@ -1,11 +1,9 @@
-"""Names the rows and the columns of a sweep, and fits text into a drawing."""
+"""Names the rows of a sweep by their settings."""
 
 from collections.abc import Mapping, Sequence
-from unicodedata import east_asian_width
 
 from minikafka.bench.results import ExperimentRow
-
-_CHARACTER_WIDTH = 7.2
+from minikafka.core.base.words import format_list
 
 
 def format_settings(setting: Mapping[str, str]) -> str:
@@ -41,16 +39,40 @@ def row_names(rows: Sequence[ExperimentRow]) -> list[str]:
     ]
 
 
-def text_width(text: str) -> float:
-    """Return an estimate of the width in pixels, for a wide font of 12 pixels."""
-    return _CHARACTER_WIDTH * sum(2 if east_asian_width(c) in "WF" else 1 for c in text)
+def name_rows(settings: Sequence[Mapping[str, str]], rows: Sequence[int], all_rows: str = "All rows") -> list[str]:
+    """Return labels that together select exactly these rows; one empty label for all rows.
+
+    Args:
+        all_rows: the words before an exception to all rows.
+
+    >>> settings = [{"acks": acks, "fault": fault} for acks in ("0", "1", "all") for fault in ("kill", "pause")]
+    >>> name_rows(settings, [0, 1, 2, 3]), name_rows(settings, [0, 1, 5])
+    (['acks=0 or 1'], ['acks=0', 'acks=all, fault=pause'])
+    """
+    values, selected = _enclose(settings, rows)
+    if len(selected) == len(rows):
+        return [", ".join(_conditions(values, settings))]
+    divider = next((title for title, own in values.items() if len(own) > 1), None)
+    if divider is None:  # other rows have the same settings, for example because a password is masked
+        return [f"row {row + 1}" for row in rows]
+    parts = ([row for row in rows if settings[row][divider] == value] for value in values[divider])
+    labels = [*name_rows(settings, part) for part in parts]
+    others = [row for row in selected if row not in rows]
+    excepted, enclosed = _enclose(settings, others)
+    if enclosed == others and len(others) < len(rows) / 2:
+        exception = " and ".join(_conditions(excepted, [settings[row] for row in selected]))
+        label = f"{', '.join(_conditions(values, settings)) or all_rows} (except with {exception})"
+        return min(labels, [label], key=lambda own: sum(map(len, own)))
+    return labels
 
 
-def truncate_to_width(text: str, width: float) -> str:
-    """Return the text, or as much of its start as fits into `width` pixels."""
-    if text_width(text) <= width:
-        return text
-    text = text[: int(width / _CHARACTER_WIDTH)]
-    while text and text_width(f"{text}…") > width:
-        text = text[:-1]
-    return f"{text}…"
+def _enclose(settings: Sequence[Mapping[str, str]], rows: Sequence[int]) -> tuple[dict[str, list[str]], list[int]]:
+    """Return the values that some rows have for each swept key, and all rows that have only such values."""
+    values = {title: list(dict.fromkeys(settings[row][title] for row in rows)) for title in varying_titles(settings)}
+    return values, [row for row, each in enumerate(settings) if all(each[key] in own for key, own in values.items())]
+
+
+def _conditions(values: Mapping[str, Sequence[str]], among: Sequence[Mapping[str, str]]) -> list[str]:
+    """Return the keys, with their values, that exclude one of the rows."""
+    limiting = (title for title, own in values.items() if any(setting[title] not in own for setting in among))
+    return [f"{title}={format_list(values[title], 'or')}" for title in limiting]

@@ -3,12 +3,13 @@
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial
 
-from minikafka.bench.comparison import describe_comparisons
-from minikafka.bench.report import curves
-from minikafka.bench.report.labels import row_names, shared_settings_text, varying_titles
-from minikafka.bench.report.short_form import describe_unknown_causes
-from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_findings
-from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
+from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly
+from minikafka.bench.report.charts import PICTURE_WIDTH, STYLE, draw_picture
+from minikafka.bench.report.labels import row_names, shared_settings_text
+from minikafka.bench.report.short_form import Statement, build_short_form
+from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show
+from minikafka.bench.report.table import Table, build_table
+from minikafka.bench.report.timeline import Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
 from minikafka.harness.axes import format_seconds
 from minikafka.harness.page import (
@@ -21,16 +22,12 @@ from minikafka.harness.page import (
     responsive_svg,
 )
 
-_WIDTH_ALONE = 1100
-_WIDTH_BESIDE = 620
 _ROLES_MAX = 100
 _LAYOUT = """
-.results td.number { white-space: normal } .results th, .results td { padding: .25rem .35rem }
-.results tbody { border-bottom: 1px solid var(--line) }
-.results .remarks { position: sticky; left: .5rem; max-width: min(70rem, 100vw - 5rem) }
-.rows { display: grid; gap: 0 1rem; grid-template-columns: repeat(auto-fit, minmax(min(100%, 34rem), 1fr)) }
-.rows section { display: grid; grid-row: span 3; grid-template-rows: subgrid; min-width: 0 }
-.rows section > * { min-width: 0 }
+body { max-width: 68rem } svg.screen { max-width: 62rem; margin: auto }
+.results td.number { white-space: normal } .results tbody tr + tr { border-top: 1px solid var(--line) }
+details.panel { margin: .35rem 0; padding: .4rem .75rem } details.panel > summary { margin: 0; font-weight: 600 }
+li { margin: .3rem 0 }
 """
 _GUIDE = (
     "A red line is a fault, and a red area lasts until its repair. The dashed line is the end of the load. Records are drawn at the time "
@@ -40,49 +37,54 @@ _GUIDE = (
 
 
 def render_results_page(results: ExperimentResults) -> str:
-    """Return the page: the table, the comparisons, each row over time on shared scales, and the file."""
+    """Return the page: the picture, the table, each cause and note once, and on request each row and the file."""
     rows = rows_to_show(results)
+    table = build_table(results)
+    short_form = build_short_form(results)
     has_runs = len(rows) < len(results.rows)
-    guide = _GUIDE + (" All rows have the same scales." if len(rows) > 1 else "")
     clock = "in the simulator, in virtual time" if results.is_virtual else "in real time"
     versions = ", ".join(f"{name} {version}" for name, version in results.versions.items())
     timelines = cache(partial(Timeline, rows))
-    width = _WIDTH_BESIDE if len(rows) > 1 else _WIDTH_ALONE
-    sections = [
-        _render_row_section(number, name, row, width, timelines)
-        for number, (name, row) in enumerate(zip(row_names(rows), rows, strict=True), 1)
-    ]
-    conditions = dict.fromkeys([*row.explanations_at("condition") for row in rows])
+    picture = responsive_svg("The results as a picture", PICTURE_WIDTH, partial(draw_picture, results, table))
     parts = [
-        html_element("p", "dim", f"The experiment {results.benchmark} ran {clock}. {versions}"),
-        *(html_element("p", "warn", condition.text) for condition in conditions),
+        html_element("p", "dim", shared_settings_text(rows)),
         *(html_element("p", "bad", problem) for problem in (results.failure, *results.left_behind) if problem),
         *_render_verdict(rows),
-        *_render_results_table(rows),
-        *(html_element("p", "dim", text) for text in describe_unknown_causes(results)),
-        *([html_element("p", "dim", f"{RANGES_TEXT} The badges are those of the worst run.")] if has_runs else []),
+        html_element("div", "panel picture", picture),
+        _render_results_table(table),
+        html_element("p", "steady", " ".join(table.describe_equal_figures())),
+        *([html_element("p", "dim", RANGES_TEXT)] if has_runs else []),
+        *_render_statements("Failures", "bad", short_form.failures),
+        *_render_statements("Causes", "", short_form.causes),
+        *_render_statements("Notes", "", short_form.notes),
         *_render_comparisons(results),
-        html_element("h2", "", "The worst run of each row, over time" if has_runs else "Over time"),
-        html_element("p", "dim", guide),
-        html_element("p", "", shared_settings_text(rows)),
-        html_element("div", "rows", *sections),
+        html_element("h2", "", "The worst run of each row" if has_runs else "Each row" if len(rows) > 1 else "Details"),
+        html_element("p", "dim", _GUIDE + (" All rows have the same scales." if len(rows) > 1 else "")),
+        *(
+            _render_row(number, name, row, timelines)
+            for number, (name, row) in enumerate(zip(row_names(rows), rows, strict=True), 1)
+        ),
+        html_element("h2", "", "The experiment"),
+        html_element("p", "dim", f"The experiment {results.benchmark} ran {clock}. {versions}"),
         *_render_source_file(results),
     ]
-    return render_html_document(results.title, _LAYOUT + STYLE + curves.STYLE, parts)
+    return render_html_document(results.title, _LAYOUT + STYLE, parts)
+
+
+def _render_statements(title: str, kind: str, statements: Sequence[Statement]) -> Iterator[Markup]:
+    if statements:
+        cures = ([html_element("div", "", f"Fix: {each.cure}")] if each.cure else [] for each in statements)
+        items = (html_element("li", "", each.text, *cure) for each, cure in zip(statements, cures, strict=True))
+        yield html_element("h2", "", title)
+        yield html_element("ul", kind, *items)
 
 
 def _render_comparisons(results: ExperimentResults) -> Iterator[Markup]:
-    sweep = curves.find_curves(results)
-    if sweep is not None or results.comparisons:
-        yield html_element("h2", "", "Comparison")
-    if sweep is not None:
-        drawing = responsive_svg(f"The figures of the table against {sweep.name}", _WIDTH_ALONE, sweep.draw)
-        yield html_element("div", "panel", drawing)
     if results.comparisons:
-        yield html_element(
-            "ul", "", *(html_element("li", "", text) for text in describe_comparisons(results.comparisons))
-        )
-        yield html_element("p", "dim", results.comparison_method)
+        yield from _render_statements("Comparisons", "", list(map(Statement, describe_comparisons_briefly(results))))
+        items = (html_element("li", "", text) for text in describe_comparisons(results.comparisons))
+        method = html_element("p", "dim", results.comparison_method)
+        yield collapsible_section("Each comparison, with its values", html_element("ul", "", *items), method)
 
 
 def _render_badges(row: ExperimentRow) -> Markup:
@@ -114,57 +116,36 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             yield html_element("p", "bad verdict", html_element("b", "", f"{text} is in {where}."))
 
 
-def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
-    """Yield the table, and below it the figures and the notes that several rows all share."""
-    settings = varying_titles([row.setting for row in rows])
-    shared_notes = shared_findings(rows, "note") if len(rows) > 1 else []
-    figures = list(dict.fromkeys(title for row in rows for title in row.figures))
-    steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
-    figures = [title for title in figures if title not in steady]
-    head = [html_element("th", "", title) for title in ("row", *settings, "records")]
-    head += [html_element("th", "number", title) for title in figures]
-    bodies = []
-    for number, row in enumerate(rows, 1):
-        cells = [html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))]
-        cells += [html_element("td", "", row.setting.get(title, "")) for title in settings]
-        cells += [html_element("td", "", _render_badges(row))]
-        cells += [html_element("td", "number", row.figures.get(title, "")) for title in figures]
-        remarks = [
-            html_element("div", "dim", row.sentence),
-            *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
-            *(html_element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
-            *(html_element("div", "warn", f"Not covered: {n}, because {why}.") for n, why in row.not_covered.items()),
-            *(
-                html_element("div", "", f"Note: {note.text}")
-                for note in row.explanations_at("note")
-                if note not in shared_notes
-            ),
-        ]
-        below = html_element("td", "", html_element("div", "remarks", *remarks), colspan=len(head))
-        bodies.append(html_element("tbody", "", html_element("tr", "", *cells), html_element("tr", "", below)))
-    titles = html_element("thead", "", html_element("tr", "", *head))
-    yield html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
-    if steady:
-        values = "; ".join(f"{title} {rows[0].figures[title]}" for title in steady)
-        yield html_element("p", "steady", f"The same in all rows: {values}.")
-    yield from (html_element("p", "", f"Note for all rows: {note.text}") for note in shared_notes)
+def _render_results_table(table: Table) -> Markup:
+    head = [html_element("th", "", title) for title in ("row", *table.keys)]
+    head += [html_element("th", "number", column.title) for column in table.columns]
+    lines = []
+    for index, figures in enumerate(zip(*(column.cells for column in table.columns), strict=True)):
+        cells = [html_element("td", "", html_element("a", "", str(index + 1), href=f"#row-{index + 1}"))]
+        cells += [html_element("td", "", values[index]) for values in table.keys.values()]
+        cells += [html_element("td", "number bad" if cell.is_harm else "number", cell.text) for cell in figures]
+        lines.append(html_element("tr", "", *cells))
+    parts = (html_element("thead", "", html_element("tr", "", *head)), html_element("tbody", "", *lines))
+    return html_element("div", "panel wide", html_element("table", "results", *parts))
 
 
-def _render_row_section(
-    number: int, name: str, row: ExperimentRow, width: int, timelines: Callable[[int], Timeline]
-) -> Markup:
-    label = f"{name}, over time. {row.sentence}"
+def _render_row(number: int, name: str, row: ExperimentRow, timelines: Callable[[int], Timeline]) -> Markup:
+    """Return a closed section. A browser opens it for a link to its content."""
     is_harmed = row.lost or any(group.skipped for group in row.groups.values())
-    return html_element(
+    content = html_element(
         "section",
-        "panel harmed" if is_harmed else "panel",
-        html_element("h3", "", f"{name} ", _render_badges(row)),
-        html_element("div", "", responsive_svg(label, width, lambda pixels: timelines(pixels).draw(row))),
-        html_element(
-            "div", "", *(() if row.story is None else _render_record_history(row.story)), *_render_event_tables(row)
-        ),
+        "",
+        html_element("p", "", row.sentence),
+        *(html_element("p", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
+        *(html_element("p", "warn", f"Not covered: {fault}, because {why}.") for fault, why in row.not_covered.items()),
+        *(html_element("p", "dim", f"Note: {text}") for text in (*row.conditions, *row.notes)),
+        responsive_svg(f"{name}, over time", PICTURE_WIDTH, lambda pixels: timelines(pixels).draw(row)),
+        *(() if row.story is None else _render_record_history(row.story)),
+        *_render_event_tables(row),
         id=f"row-{number}",
     )
+    summary = html_element("summary", "", f"{name} ", _render_badges(row))
+    return html_element("details", "panel harmed" if is_harmed else "panel", summary, content)
 
 
 def _format_time(at_s: float | None) -> str:
@@ -225,8 +206,7 @@ def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
 
 def _render_source_file(results: ExperimentResults) -> Iterator[Markup]:
     if results.source:
-        yield html_element("h2", "", "The file")
-        yield html_element("pre", "panel", html_element("code", "", results.source))
+        yield collapsible_section("Its file", html_element("pre", "panel", html_element("code", "", results.source)))
     if results.changes:
         yield html_element("p", "", "The command line changed these values:")
         yield html_element("pre", "", "\n".join(f"--set {change}" for change in results.changes))

@@ -1,34 +1,18 @@
-"""Chooses what the short form of the results says: the columns of its table, and each cause and note once. Pure.
+"""Chooses what the short form of the results says beside its table: each cause and each note once. Pure.
 
-The table has the numbers, and gets a further column for each harm that the file's columns leave out. So most statements
-need no number, and the rows that have the same cause share one statement.
+The table has the numbers of all harms. So most statements need no number, and the rows that have the same cause share one.
 """
 
+import math
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
-from minikafka.bench.figures import metric_value
-from minikafka.bench.report.labels import varying_titles
+from minikafka.bench.report.labels import name_rows
 from minikafka.bench.report.shown_rows import worst_run
 from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, OutcomeCause
 from minikafka.core.base.words import format_list
 
-_HARMS_OF_WRITES = {
-    "lost": "lost",
-    "duplicated": "duplicates",
-    "reordered": "out of order",
-    "failed": "failed",
-    "unknown": "unknown",
-}
-_HARMS_OF_GROUPS = {
-    "skipped": "skipped",
-    "repeated": "repeated",
-    "dirty": "processed, then lost or aborted",
-    "results_missing": "missing results",
-    "results_duplicated": "duplicate results",
-    "unknown": "unknown",
-}
-"""The titles of the further columns, by their figures."""
 _OUTCOMES = {
     "lost": "Records were lost",
     "duplicated": "Records were duplicated",
@@ -43,6 +27,7 @@ _SUBJECTS = {
     "skipped": "the records that group {} skipped",
     "repeated": "the records that group {} repeated",
 }
+_LABEL_LENGTH_MAX = 80
 _VIOLATIONS = {"lost-write": "an acknowledged record was lost"}
 
 
@@ -71,41 +56,25 @@ class ShortForm(NamedTuple):
     notes: list[Statement]
 
 
-def is_harm(path: str) -> bool:
-    """Return True if a figure counts records with a bad outcome."""
-    return path.rpartition(".")[2] in _HARMS_OF_WRITES | _HARMS_OF_GROUPS
-
-
-def further_columns(results: ExperimentResults) -> dict[str, str]:
-    """Return the titles of the harms and pauses that a row has had without a column for them, by their paths."""
-    columns: dict[str, str] = {}
-    for summary in results.summaries:
-        shown = {figure.path for figure in summary.figures.values()}
-        for run in (results.rows[index] for index in summary.rows):
-            titles = dict(_HARMS_OF_WRITES)
-            for group in run.groups:
-                titles |= {f"groups.{group}.{name}": f"{group}: {title}" for name, title in _HARMS_OF_GROUPS.items()}
-            for stall in run.stalls:
-                if stall.group is None:
-                    titles["longest_pause_s"] = "pause of writes (s)"
-                else:
-                    titles[f"groups.{stall.group}.longest_pause_s"] = f"{stall.group}: pause (s)"
-            columns |= {path: title for path, title in titles.items() if path not in shown and metric_value(run, path)}
-    return columns
-
-
 def build_short_form(results: ExperimentResults) -> ShortForm:
     """Return the statements about all runs; for delays, those about the worst run of each row."""
     settings = [summary.setting for summary in results.summaries]
-    runs = [[results.rows[index] for index in summary.rows] for summary in results.summaries]
+    runs = results.runs_of_rows
     has_runs = len(runs) < len(results.rows)
+    worst_runs = list(map(worst_run, runs))
     causes = [
         *_reassure(results),
         *_merge(settings, runs, lambda run: _harms(run, has_shares=not has_runs)),
-        *_merge(settings, [[worst_run(own)] for own in runs], _delays),
+        *_merge(settings, [[run] for run in worst_runs], partial(_delays, gists=_shared_gists(worst_runs))),
         *map(Statement, describe_unknown_causes(results)),
     ]
     return ShortForm(_merge(settings, runs, _failures), causes, _merge(settings, runs, _notes))
+
+
+def describe_conditions(results: ExperimentResults) -> list[str]:
+    """Return the settings that a reader needs to judge the figures, each after the rows that have it, for a chart."""
+    settings = [summary.setting for summary in results.summaries]
+    return [statement.text for statement in _merge(settings, results.runs_of_rows, _conditions, _LABEL_LENGTH_MAX)]
 
 
 def describe_unknown_causes(results: ExperimentResults) -> Iterator[str]:
@@ -160,8 +129,22 @@ def _in_brief(findings: Iterable[Explanation]) -> _Found:
         yield (each.subject, Statement(each.brief, each.cure)) if each.brief else (each, Statement(each.text))
 
 
-def _delays(run: ExperimentRow) -> _Found:
-    return _in_brief(run.explanations_at("delay"))
+def _shared_gists(runs: Iterable[ExperimentRow]) -> set[tuple[str, ...]]:
+    """Return the subjects of the gists that stand for several findings."""
+    variants: dict[tuple[str, ...], set[tuple[str, ...]]] = {}
+    for each in [*run.explanations for run in runs]:
+        if each.gist is not None:
+            variants.setdefault(each.gist.subject, set()).add(each.subject)
+    return {gist for gist, subjects in variants.items() if len(subjects) > 1}
+
+
+def _delays(run: ExperimentRow, gists: Collection[tuple[str, ...]]) -> _Found:
+    delays = run.explanations_at("delay")
+    return _in_brief(each.gist if each.gist and each.gist.subject in gists else each for each in delays)
+
+
+def _conditions(run: ExperimentRow) -> _Found:
+    return _in_brief(run.explanations_at("condition"))
 
 
 def _notes(run: ExperimentRow) -> _Found:
@@ -174,8 +157,13 @@ def _merge(
     settings: Sequence[Mapping[str, str]],
     runs_of_rows: Sequence[Sequence[ExperimentRow]],
     find: Callable[[ExperimentRow], _Found],
+    label_length_max: float = math.inf,
 ) -> list[Statement]:
-    """Return a statement for each finding, after the rows and the runs that have it. Those that all have come last."""
+    """Return a statement for each finding, after the rows and the runs that have it. Those that all have come last.
+
+    Args:
+        label_length_max: rows whose names would be longer are only counted.
+    """
     statements: dict[Hashable, Statement] = {}
     places: dict[Hashable, dict[str, list[int]]] = {}
     for row, runs in enumerate(runs_of_rows):
@@ -194,7 +182,9 @@ def _merge(
             for named_runs, rows in places[finding].items()
             for name in name_rows(settings, rows)
         )
-        if label := "; ".join(labels):
+        if len(label := "; ".join(labels)) > label_length_max:
+            label = f"In {sum(map(len, places[finding].values()))} of {len(settings)} rows"
+        if label:
             particular.append(statement._replace(text=f"{label}: {statement.text}"))
         else:
             general.append(statement)
@@ -205,22 +195,3 @@ def _name_runs(numbers: Collection[int], total: int) -> str:
     if len(numbers) == total:
         return ""
     return f"in run {min(numbers)}" if len(numbers) == 1 else f"in {len(numbers)} of {total} runs"
-
-
-def name_rows(settings: Sequence[Mapping[str, str]], rows: Sequence[int]) -> list[str]:
-    """Return labels that together select exactly these rows; one empty label for all rows.
-
-    >>> settings = [{"acks": acks, "fault": fault} for acks in ("0", "1", "all") for fault in ("kill", "pause")]
-    >>> name_rows(settings, [0, 1, 2, 3]), name_rows(settings, [0, 1, 5])
-    (['acks=0 or 1'], ['acks=0', 'acks=all, fault=pause'])
-    """
-    values = {title: dict.fromkeys(settings[row][title] for row in rows) for title in varying_titles(settings)}
-    selected = [setting for setting in settings if all(setting[title] in own for title, own in values.items())]
-    divider = next((title for title, own in values.items() if len(own) > 1), None)
-    if len(selected) == len(rows):
-        limiting = (title for title, own in values.items() if any(setting[title] not in own for setting in settings))
-        return [", ".join(f"{title}={format_list(values[title], 'or')}" for title in limiting)]
-    if divider is None:  # other rows have the same settings, for example because a password is masked
-        return [f"row {row + 1}" for row in rows]
-    parts = ([row for row in rows if settings[row][divider] == value] for value in values[divider])
-    return [*name_rows(settings, part) for part in parts]

@@ -7,7 +7,7 @@ from itertools import groupby, pairwise
 from statistics import fmean, median
 from typing import NamedTuple
 
-from minikafka.bench.report.labels import text_width, truncate_to_width
+from minikafka.bench.report.drawing import text_width, truncate_to_width
 from minikafka.bench.results import ExperimentRow, Stall
 from minikafka.harness.axes import (
     Axis,
@@ -40,14 +40,16 @@ _GROUP_COLOURS = 3
 _BROKER_COLOURS = 5
 _LEADER_LANES_MAX = 12
 _PROBES = 40
-_LEFT = 84
+_LEFT_MIN = 84
+_LEFT_MAX = 150
 _RIGHT = 24
 _LINE = 16
 _LANE = 20
 _HEAD = 26
 _FOOT = 22
+_GAP = 6
 _FAULT_LINES_MAX = 4
-_FAULT_WIDTH_MAX = 420
+_FAULT_WIDTH_MAX = 600
 # A client sends its backlog in one burst, which at full height would flatten the rest.
 _BURST_FACTOR = 2.5
 # Rates are means of at most so many windows, and a curve continues over so short a gap.
@@ -159,7 +161,7 @@ class Timeline:
     Args:
         rows: all rows.
         width: the width of a drawing, in pixels.
-        is_brief: leave out leaders, latency, lag, ISR and the values on hover.
+        is_brief: leave out leaders, latency, lag, ISR and the values on hover, and label only the lowest time axis.
     """
 
     def __init__(self, rows: Sequence[ExperimentRow], width: int, *, is_brief: bool = False) -> None:
@@ -182,6 +184,10 @@ class Timeline:
             if name is not None
         ]
         self._groups = {name: f"group{number % _GROUP_COLOURS}" for number, name in enumerate(dict.fromkeys(names))}
+        names_width = min(max(map(text_width, self._groups), default=0) + 8, _LEFT_MAX, width / 4)
+        self._left = max(_LEFT_MIN, math.ceil(names_width))
+        self._is_brief = is_brief
+        self._rate_height = 64 if is_brief else 110
         self._has_probes = not is_brief and width > NARROW
         self._harms = list(dict.fromkeys((h.kind, h.group) for row in rows for h in row.harms))
         # The partitions whose leader changed come first, if there is no room for all.
@@ -209,7 +215,7 @@ class Timeline:
         ]
         sizes: list[Curve] = [("isr", "", series.isr)]
         panels: list[tuple[str, str, Axis | None, list[Curve], int]] = [
-            ("throughput", "Records a second", self._rate, rates, 110),
+            ("throughput", "Records a second", self._rate, rates, self._rate_height),
             ("latency", "Latency of writes in ms", self._latency, latencies, 90),
             ("lag", "Lag in records", self._lag, lags, 72),
             ("replicas", "Replicas in the smallest ISR", self._isr, sizes, 48),
@@ -221,7 +227,7 @@ class Timeline:
             head, top = self._draw_panel_header(title, curves, top)
             plot = self._plot_curves(row, axis, curves, top, height)
             shapes.append(html_element("g", kind, *head, *plot))
-            top += height + _FOOT
+            top += height + (_GAP if self._is_brief else _FOOT)
             if axis is self._rate:
                 pauses, top = self._draw_lanes(row, "pauses", "Longest pauses", self._bars_for_pauses(row), top)
                 more = f", without {self._omitted_lanes:,} more" if self._omitted_lanes else ""
@@ -230,13 +236,14 @@ class Timeline:
         return join_markup([*(name for name, _ in self._lay_out_fault_labels(row)), *shapes]), top
 
     def _time_to_x(self, at_s: float) -> float:
-        return _LEFT + self._time.fraction_along_axis(at_s) * (self._right - _LEFT)
+        return self._left + self._time.fraction_along_axis(at_s) * (self._right - self._left)
 
     def _lay_out_fault_labels(self, row: ExperimentRow) -> Iterator[tuple[Markup, int]]:
-        """Yield the name of each fault that finds room, and its line. The end of the load comes first."""
+        """Yield the name of each fault that finds room, and its line. The end of the load and lasting faults come first."""
         lines: list[list[tuple[float, float]]] = [[] for _ in range(_FAULT_LINES_MAX)]
         marks = [(row.seconds, _describe_end_of_load(row), "quiet")] if row.seconds else []
-        for at_s, name, kind in (*marks, *((fault.at_s, fault.text or fault.do, "named") for fault in row.faults)):
+        faults = sorted(row.faults, key=lambda fault: not fault.lasts and fault.ended_s is None)
+        for at_s, name, kind in (*marks, *((fault.at_s, fault.text or fault.do, "named") for fault in faults)):
             x = self._time_to_x(at_s)
             room = min(_FAULT_WIDTH_MAX, max(x, self.width - x) - 14)
             text = truncate_to_width(name, room)
@@ -261,7 +268,7 @@ class Timeline:
                 continue
             text = truncate_to_width(name, self.width / 2)
             if x + 16 + text_width(text) > self.width:
-                x = _LEFT
+                x = self._left
                 top = top + _LINE
             shapes += [
                 html_element("rect", f"key {kind}", x=x, y=top + 10, width=12, height=3),
@@ -270,12 +277,12 @@ class Timeline:
             x += text_width(text) + 28
         return shapes, top + _HEAD
 
-    def _draw_axis_and_faults(self, row: ExperimentRow, top: int, height: int) -> Iterator[Markup]:
+    def _draw_axis_and_faults(self, row: ExperimentRow, top: int, height: int, *, has_times: bool) -> Iterator[Markup]:
         """Yield the time axis and the faults of a panel."""
         bottom = top + height
         lines = "".join(f"M{self._time_to_x(at_s):.1f} {top}V{bottom + 4}" for at_s in self._time.ticks)
         yield html_element("path", "grid", d=lines)
-        for at_s in self._time.ticks:
+        for at_s in self._time.ticks if has_times else ():
             text = f"{format_number(at_s)} s"
             yield _svg_text_element("tick time", text, "middle", self._time_to_x(at_s), bottom + 17)
         for fault in row.faults:
@@ -295,13 +302,13 @@ class Timeline:
     def _plot_curves(
         self, row: ExperimentRow, axis: Axis, curves: Sequence[Curve], top: int, height: int
     ) -> Iterator[Markup]:
-        yield from self._draw_axis_and_faults(row, top, height)
+        yield from self._draw_axis_and_faults(row, top, height, has_times=not self._is_brief)
         levels = {tick: top + height * (1 - axis.fraction_along_axis(tick)) for tick in axis.ticks}
-        lines = "".join(f"M{_LEFT - 4} {y:.1f}H{self._right}" for y in levels.values())
+        lines = "".join(f"M{self._left - 4} {y:.1f}H{self._right}" for y in levels.values())
         yield html_element("path", "grid", d=lines)
         for tick, y in levels.items():
             text = format_number(tick)
-            yield html_element("text", "tick level", text, x=_LEFT - 8, y=y + 4, text_anchor="end")
+            yield html_element("text", "tick level", text, x=self._left - 8, y=y + 4, text_anchor="end")
         for kind, _, values in reversed(curves):
             heights = [
                 None if value is None else round(top + height * (1 - axis.fraction_along_axis(value)))
@@ -310,7 +317,7 @@ class Timeline:
             yield html_element("path", f"curve {kind}", d=self._step_curve_path(heights, row.series.step_s))
         peak = max([0, *_non_null_values(values for _, _, values in curves)])
         if peak > axis.high:
-            yield _svg_text_element("quiet", f"cut off; peak {peak:,.0f}", "end", self._right - 4, top + 13)
+            yield _svg_text_element("quiet", f"peak: {peak:,.0f}", "end", self._right - 4, top + 13)
         for index in range(_PROBES if self._has_probes else 0):
             from_s, to_s = (self._time.high * edge / _PROBES for edge in (index, index + 1))
             first = int(from_s / row.series.step_s)
@@ -318,10 +325,10 @@ class Timeline:
             known = ((name, _non_null_values([values[steps]])) for _, name, values in curves)
             worst = min if axis is self._isr else max
             texts = [f"{name} {format_number(round(worst(v), 1))}".strip() for name, v in known if v]
-            text = truncate_to_width(f"{from_s:.1f} s: {', '.join(texts) or 'no value'}", self._right - _LEFT)
+            text = truncate_to_width(f"{from_s:.1f} s: {', '.join(texts) or 'no value'}", self._right - self._left)
             x = self._time_to_x(from_s)
             area = html_element("rect", "", x=x, y=top, width=self._time_to_x(to_s) - x, height=height)
-            yield html_element("g", "probe", area, html_element("text", "", text, x=_LEFT + 4, y=top + height - 5))
+            yield html_element("g", "probe", area, html_element("text", "", text, x=self._left + 4, y=top + height - 5))
 
     def _step_curve_path(self, heights: Sequence[int | None], step_s: float) -> str:
         """Return a path of steps. Values that share a column of pixels keep their extremes."""
@@ -383,13 +390,14 @@ class Timeline:
         if not (lanes := list(lanes)):
             return [], top
         shapes = [html_element("text", "head", title, x=0, y=top + 16)]
-        shapes += self._draw_axis_and_faults(row, top := top + _HEAD, _LANE * len(lanes))
+        has_times = kind == "pauses" or not self._is_brief
+        shapes += self._draw_axis_and_faults(row, top := top + _HEAD, _LANE * len(lanes), has_times=has_times)
         for name, bars in lanes:
-            parts = (truncate_to_width(name, _LEFT - 8), html_element("title", "", name))
-            shapes.append(html_element("text", "", *parts, x=_LEFT - 8, y=top + 14, text_anchor="end"))
+            parts = (truncate_to_width(name, self._left - 8), html_element("title", "", name))
+            shapes.append(html_element("text", "", *parts, x=self._left - 8, y=top + 14, text_anchor="end"))
             shapes += self._draw_lane(bars, top, highlights_longest=kind == "pauses", bars_fill_lane=kind == "leaders")
             top += _LANE
-        return [html_element("g", kind, *shapes)], top + _FOOT
+        return [html_element("g", kind, *shapes)], top + (_FOOT if has_times else _GAP)
 
     def _draw_lane(
         self, bars: Sequence[_Bar], top: int, *, highlights_longest: bool, bars_fill_lane: bool

@@ -89,11 +89,12 @@ class Availability:
         waited_s = self._seconds_until_removal(barrier, follower, partition, at_s)
         timeouts: list[Timeout] = ["lag"] if waited_s >= self._lag_min_s else []
         timeouts += ["session"] if is_fenced_soon and waited_s >= self._session_min_s else []
-        return State("isr-shrinking", frozendict(fault=barrier.text), timeouts=tuple(timeouts))
+        return State("isr-shrinking", frozendict(fault=barrier.text, do=barrier.span.do), timeouts=tuple(timeouts))
 
     def _no_election_since(self, fault: InjectedFault, leader: int, partition: TopicPartition, at_s: float) -> State:
         has_expired = self._seconds_until_removal(fault, leader, partition, at_s) >= self._session_min_s
-        return State("no-election", frozendict(fault=fault.text), timeouts=("session",) if has_expired else ())
+        facts = frozendict[str, object](fault=fault.text, do=fault.span.do)
+        return State("no-election", facts, timeouts=("session",) if has_expired else ())
 
     def _seconds_until_removal(
         self, fault: InjectedFault, broker: int, partition: TopicPartition, at_s: float

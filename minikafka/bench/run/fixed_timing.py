@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow, Explanation, RoleChange, note
+from minikafka.bench.results import ExperimentRow, Explanation, RoleChange
 from minikafka.bench.run.connectivity import InjectedFault
 from minikafka.bench.run.phases import HEARTBEAT_INTERVAL, REPLICA_LAG_TIME, Phases, broker_period_s
 from minikafka.core.base.words import format_list
@@ -53,12 +53,16 @@ def describe_fixed_timing(
     if not fixed:
         return
     events = format_list(dict.fromkeys(period.events for period in fixed))
-    if all(period.is_shifted_by_runs or period.fault.has_random_time for period in fixed):
+    needs_only_runs = all(period.is_shifted_by_runs or period.fault.has_random_time for period in fixed)
+    if needs_only_runs:
         advice = "To vary it, add --runs 5."
     else:
         advice = "To vary it, give the fault a range such as after = [10, 15], and use at least 5 runs."
-    verb = "depend" if any(period.is_known for period in fixed) else "may depend"
-    yield note("fixed-timing", text=f"The figures {verb} on the fault's exact moment between {events}. {advice}")
+    is_known = any(period.is_known for period in fixed)
+    verb = "depend" if is_known else "may depend"
+    depends = f"The figures {verb} on the fault's exact moment"
+    about = (str(is_known), str(needs_only_runs))
+    yield Explanation("note", "fixed-timing", about, f"{depends} between {events}. {advice}", f"{depends}. {advice}")
 
 
 def _is_varied(period: _Period, experiment: Experiment, faults: Sequence[InjectedFault]) -> bool:

@@ -94,6 +94,12 @@ class HoldUp(NamedTuple):
         broker = None if self.kind in _OF_ANY_BROKER else self.broker
         return self.role, partition, client, broker, self.other, *self.causes
 
+    def without_brokers(self) -> HoldUp:
+        """Return the state of an unavailable partition as it would be if its faults had hit other brokers."""
+        return self._replace(
+            causes=tuple(each.without_brokers() if isinstance(each, State) else each for each in self.causes)
+        )
+
     @override
     def __str__(self) -> str:
         role, where = (words.format(partition=self.partition) for words in _ROLES[self.role])

@@ -103,6 +103,11 @@ class State(NamedTuple):
         """What tells the state from others of its kind."""
         return *self.facts.values(), *self.faults, *self.timeouts
 
+    def without_brokers(self) -> State:
+        """Return the state as it would be if its faults had hit other brokers."""
+        fault = {"fault": f'the fault "{self.facts["do"]}"'} if "do" in self.facts else {}
+        return self._replace(facts=self.facts | fault, faults=())
+
     @override
     def __str__(self) -> str:
         details = "; ".join(self.faults) or ", or ".join(_TIMEOUTS[each] for each in self.timeouts)

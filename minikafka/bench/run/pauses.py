@@ -8,6 +8,8 @@ from functools import partial
 from itertools import pairwise
 from typing import NamedTuple, override
 
+from msgspec.structs import replace
+
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
     acks_of,
@@ -150,8 +152,17 @@ def _describe_phases(stall: Stall, phases: Mapping[_Phase, float]) -> PauseCause
         longest = max(known, key=known.__getitem__)
         paused = "Writes paused" if stall.group is None else f"Group {stall.group} paused"
         extent = "mainly" if known[longest] > (stall.to_s - stall.from_s) / 2 else "partly"
-        about = (group, extent, *map(repr, longest.subject))
-        explanations.append(Explanation("delay", "pause", about, observed, f"{paused}, {extent} while {longest}."))
+        exact, gist = (
+            Explanation(
+                "delay",
+                "pause",
+                (group, extent, *map(repr, phase.subject)),
+                observed,
+                f"{paused}, {extent} while {phase}.",
+            )
+            for phase in (longest, _Phase(longest.state and longest.state.without_brokers()))
+        )
+        explanations.append(replace(exact, gist=gist))
     if not known or len(known) < len(phases):
         pauses = "the pauses of writes" if stall.group is None else f"the pauses of group {stall.group}"
         explanations.append(Explanation("unexplained", "unexplained-pause", (group,), pauses))

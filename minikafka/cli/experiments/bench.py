@@ -58,18 +58,8 @@ def run_experiment_file(
     return results
 
 
-def print_results_and_write_reports(
-    command: str,
-    results: ExperimentResults,
-    output: OutputOptions,
-    *,
-    bars: tuple[str, str] | None = None,
-) -> int:
-    """Print the results and write the files; return the exit code.
-
-    Args:
-        bars: the title and path of a figure that the chart shows, not the writes over time.
-    """
+def print_results_and_write_reports(command: str, results: ExperimentResults, output: OutputOptions) -> int:
+    """Print the results and write the files; return the exit code."""
     lines = [f"{command}: {' '.join(results.failure.split())}"] if results.failure else []
     if results.left_behind:
         lines.append(f"{command}: your cluster is not as it was before:")
@@ -77,7 +67,7 @@ def print_results_and_write_reports(
     try:
         with translate_errors(command):
             if results.rows:
-                _write_report_files(results, output, bars)
+                _write_report_files(results, output)
     finally:
         try:
             if results.rows:
@@ -96,15 +86,14 @@ def print_results_and_write_reports(
     return 128 + results.signal if results.signal else int(has_failed)
 
 
-def _write_report_files(results: ExperimentResults, output: OutputOptions, bars: tuple[str, str] | None) -> None:
+def _write_report_files(results: ExperimentResults, output: OutputOptions) -> None:
     if output.json is not None:
         data = msgspec.json.encode(results.as_dict())
         Path(output.json).write_bytes(msgspec.json.format(data) + b"\n")
     if output.report is not None:
         Path(output.report).write_text(page.render_results_page(results), "utf-8")
     if output.chart is not None:
-        chart = charts.render_bar_chart(results, *bars) if bars else charts.render_timeline_chart(results)
-        Path(output.chart).write_text(chart, "utf-8")
+        Path(output.chart).write_text(charts.render_chart(results), "utf-8")
 
 
 @contextmanager

@@ -6,7 +6,6 @@ from pathlib import Path
 from typing import Any
 
 from minikafka.bench.clients.client_configs import CommitPolicy
-from minikafka.bench.figures import metric_paths_by_column_title
 from minikafka.bench.file.built_in_files import built_in_experiment_files
 from minikafka.bench.file.changed_settings import describe_changed_settings
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
@@ -97,16 +96,12 @@ def run_built_in_experiment(
     changed_settings = describe_changed_settings(sweep)
     for row in results.rows:
         row.explanations += changed_settings
-    if name in ("failover", "unclean"):
-        return print_results_and_write_reports(command, results, output)
     if name == "commit-frequency":
         title = f"records between two commits at {flags['rate']}/s"
         spans = _records_per_commit_by_policy(flags)
         for row in results.rows:
             row.add_given_figure(title, spans.get(row.setting["commit"]))
-    columns = metric_paths_by_column_title(sweep[0].experiment)
-    bars = next(iter(columns.items()))
-    return print_results_and_write_reports(command, results, output, bars=bars)
+    return print_results_and_write_reports(command, results, output)
 
 
 def _parse_flag_value(flag: str, raw_value: Any, *, is_list: bool = False) -> Any:

@@ -1,25 +1,29 @@
 """Prints the results of an experiment: in short or in full on a terminal, and always in full in a pipe."""
 
+import sys
 from collections.abc import Iterable, Iterator, Sequence
 
-from minikafka.bench.comparison import (
-    describe_comparisons,
-    describe_comparisons_briefly,
-    format_range,
-    summarize_figure,
-)
+from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly
 from minikafka.bench.report.labels import format_settings, format_settings_as_prefix, varying_titles
-from minikafka.bench.report.short_form import (
-    Statement,
-    build_short_form,
-    describe_unknown_causes,
-    further_columns,
-    is_harm,
-)
+from minikafka.bench.report.short_form import Statement, build_short_form, describe_unknown_causes
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_findings
-from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, FigureRange
-from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table, show_text
-from minikafka.cli.terminal.text import Harm, Heading, printable
+from minikafka.bench.report.table import Table, build_table, measure_column
+from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation
+from minikafka.cli.experiments.bench_grids import lay_out_grids
+from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_text
+from minikafka.cli.terminal.tables import lay_out_table
+from minikafka.cli.terminal.text import (
+    Harm,
+    Heading,
+    fit_text,
+    harm_if,
+    printable,
+    terminal_height,
+    terminal_width,
+    text_width,
+    wrap_line,
+    write_marked_lines,
+)
 from minikafka.core.base.words import escape_control_characters
 
 _GROUP_COLUMNS = {
@@ -32,9 +36,6 @@ _GROUP_COLUMNS = {
 }
 _SHORT_RANGES_TEXT = "A figure is the median of a row's runs, with their range. Delays are explained for the worst run."
 
-_Column = tuple[str, list[str]]
-"""A title, and a cell for each row."""
-
 
 def print_results(results: ExperimentResults, *, explains: bool = False) -> None:
     """Print a table and sentences. A pipe gets every column, separated by tabs.
@@ -45,16 +46,24 @@ def print_results(results: ExperimentResults, *, explains: bool = False) -> None
     if not is_stdout_terminal():
         show_lines(_lines_for_pipe(results))
         return
-    _show_columns(results, results.title, list(_main_columns(results)))
+    table = build_table(results)
+    paragraphs = [] if explains else _short_paragraphs(results)
+    _show_table(results.title, table, sum(map(_count_lines, paragraphs)))
+    for paragraph in paragraphs:
+        _show_paragraph(paragraph)
     if explains:
-        _show_explanations(results)
-        return
+        _show_explanations(results, table)
+
+
+def _short_paragraphs(results: ExperimentResults) -> list[list[str]]:
     short_form = build_short_form(results)
-    _show_paragraph(map(Harm, _with_cures(short_form.failures)))
-    _show_paragraph(_with_cures(short_form.causes))
-    _show_paragraph(describe_comparisons_briefly(results))
     ranges = [_SHORT_RANGES_TEXT] if len(results.summaries) < len(results.rows) else []
-    _show_paragraph([*_with_cures(short_form.notes), *ranges, "Add --explain for the details."])
+    return [
+        list(map(Harm, _with_cures(short_form.failures))),
+        list(_with_cures(short_form.causes)),
+        list(describe_comparisons_briefly(results)),
+        [*_with_cures(short_form.notes), *ranges, "Add --explain for the details."],
+    ]
 
 
 def _lines_for_pipe(results: ExperimentResults) -> Iterator[str]:
@@ -73,12 +82,12 @@ def _lines_for_pipe(results: ExperimentResults) -> Iterator[str]:
         yield from ("", *describe_comparisons(results.comparisons), results.comparison_method)
 
 
-def _show_explanations(results: ExperimentResults) -> None:
+def _show_explanations(results: ExperimentResults, table: Table) -> None:
     rows = rows_to_show(results)
     for name in dict.fromkeys(name for row in rows for name in row.groups):
-        columns = [(title, _cells(results, f"groups.{name}.{path}")) for title, path in _GROUP_COLUMNS.items()]
+        columns = [measure_column(results, title, f"groups.{name}.{path}") for title, path in _GROUP_COLUMNS.items()]
         show_text("")
-        _show_columns(results, f"Group {name}", columns)
+        _show_table(f"Group {name}", Table(table.keys, columns, []))
     common = _common_remarks(rows)
     for setting, row in zip(_varying_settings(rows), rows, strict=True):
         _show_list(format_settings(setting), [*row.sentence_parts, *_own_remarks(row, common)])
@@ -126,40 +135,25 @@ def _show_paragraph(lines: Iterable[str]) -> None:
         show_text(printable(line))
 
 
-def _main_columns(results: ExperimentResults) -> Iterator[_Column]:
-    summaries = results.summaries
-    for title in dict.fromkeys(title for summary in summaries for title in summary.figures):
-        yield (
-            title,
-            [_cell(each.figures[title], len(each.rows)) if title in each.figures else "-" for each in summaries],
-        )
-    for title in results.rows[0].given_figures:
-        values = (results.rows[summary.rows[0]].given_figures[title] for summary in summaries)
-        yield title, ["-" if value is None else f"{value:,}" for value in values]
-    for path, title in further_columns(results).items():
-        yield title, _cells(results, path)
+def _count_lines(paragraph: Sequence[str]) -> int:
+    """Return the lines that `_show_paragraph` takes."""
+    return sum(fit_text(sys.stdout, printable(text)).count("\n") + 1 for text in paragraph) + bool(paragraph)
 
 
-def _cells(results: ExperimentResults, path: str) -> list[str]:
-    """Return a figure of each row. A row may lack the figure's group."""
-    group = path.removeprefix("groups.").rpartition(".")[0]
-    cells = []
-    for summary in results.summaries:
-        runs = [run for index in summary.rows if group in (run := results.rows[index]).groups or not group]
-        cells.append(_cell(summarize_figure(path, runs), len(runs)))
-    return cells
-
-
-def _cell(figure: FigureRange, runs: int) -> str:
-    if not figure.measured:
-        return figure.text
-    text = ("at least " if figure.cut_short else "") + format_range(figure, runs, groups_digits=True)
-    return Harm(text) if figure.max and is_harm(figure.path) else text
-
-
-def _show_columns(results: ExperimentResults, title: str, figures: Sequence[_Column]) -> None:
-    settings = [summary.setting for summary in results.summaries]
-    keys = [(name, [setting[name] for setting in settings]) for name in varying_titles(settings)]
-    columns = [*keys, *figures]
-    rows = zip(*(cells for _, cells in columns), strict=True)
-    show_table(title, [name for name, _ in columns], rows, keys=len(keys))
+def _show_table(title: str, table: Table, lines_below: int = 0) -> None:
+    """Show a line for each row; or grids, if these are lower, and the table would scroll off the screen."""
+    width = terminal_width(sys.stdout)
+    figures = [(column.title, [harm_if(cell.is_harm, cell.text) for cell in column.cells]) for column in table.columns]
+    titles, cells = zip(*table.keys.items(), *figures, strict=True)
+    lines = lay_out_table(titles, list(zip(*cells, strict=True)), width, len(table.keys))
+    is_harmed = any(column.cells[0].is_harm for column in table.equal)
+    phrases = list(map(printable, table.describe_equal_figures()))
+    whole = [phrase for phrase in phrases if text_width(phrase) <= width]
+    equal = [harm_if(is_harmed, line) for line in wrap_line(" ".join(phrases), width, whole=whole) if line]
+    # The prompt takes a line, too.
+    room = terminal_height(sys.stdout) - _count_lines([title]) - _count_lines(equal) - lines_below - 1
+    if len(table.keys) > 1 and len(lines) > room:
+        lines = min(lines, lay_out_grids(table.keys, figures, width) or lines, key=len)
+    show_text(printable(Heading(title)))
+    write_marked_lines(sys.stdout, [[], *lines])
+    _show_paragraph(equal)

@@ -1,7 +1,7 @@
 """Lays out a table for the width of a terminal. Pure.
 
 rich's tables cut or break the cells that do not fit, but users copy them. Here, titles take more
-lines first. Then the table is split into several, and if even that is too wide, it is turned.
+lines first, even the names of configs. Then the table is split into several, and if even that is too wide, it is turned.
 """
 
 import re
@@ -16,6 +16,7 @@ Line = list[str]
 _GAP = "  "
 _TITLE_LINES_MAX = 4
 _NUMBER = re.compile(r"(at least )?-?(\d+|\d{1,3}(,\d{3})+)(\.\d+)?( (ms|s|%))?( \(.*\))?")
+_DOT_IN_NAME = re.compile(r"(?<=[a-z]\.)(?=[a-z])")
 _NO_VALUE = ("", "-", "none", "unknown")
 
 
@@ -27,7 +28,7 @@ class _Column:
     width: int = 0
 
     def title_lines(self, width: int) -> list[str]:
-        return wrap_line(self.title, width, indent=0)
+        return [*_break_at_dots(line, width) for line in wrap_line(self.title, width, indent=0)]
 
     def narrowest(self, title_lines: int) -> int:
         """Return the least width at which the title takes at most so many lines."""
@@ -77,6 +78,21 @@ def lay_out_fields(fields: Mapping[str, str], width: int) -> Iterator[Line]:
         else:
             yield [label.rstrip()]
             yield _below_title(value, width)
+
+
+def _break_at_dots(line: str, width: int) -> list[str]:
+    """Break the name of a config that is too wide.
+
+    >>> _break_at_dots("replica.lag.time.max.ms", 12), _break_at_dots("p99.9", 3)
+    (['replica.lag.', 'time.max.ms'], ['p99.9'])
+    """
+    first, *others = _DOT_IN_NAME.split(line)
+    lines = [first]
+    for part in others:
+        if text_width(lines[-1] + part) > width:
+            lines.append("")
+        lines[-1] += part
+    return lines
 
 
 def _below_title(cell: str, width: int) -> Line:

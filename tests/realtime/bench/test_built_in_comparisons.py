@@ -20,8 +20,7 @@ def rows(tmp_path: Path, command: str, *options: str) -> list[dict[str, Any]]:
     assert main(["bench", command, *options, *files]) == 0
     found: list[dict[str, Any]] = json.loads(file.read_text("utf-8"))["rows"]
     drawn = ElementTree.fromstring(chart.read_text("utf-8"))
-    bars = [each for each in drawn.iter() if each.get("class") in ("bar", "loss")]
-    assert len(bars) == len(found)
+    assert len([each for each in drawn.iter() if each.get("class") == "throughput"]) == len(found)
     return found
 
 

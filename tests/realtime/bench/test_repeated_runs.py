@@ -102,7 +102,7 @@ def test_pause_that_outlasts_the_load_is_reported_as_a_lower_bound_and_fails_an_
     assert output.count("raise the file's seconds") == 2
     assert f">at least {shown}<" in (tmp_path / "a.html").read_text("utf-8")
     chart = (tmp_path / "a.svg").read_text("utf-8")
-    assert chart.count('class="at-least"') >= 2
+    assert chart.count(f"longest pause (s) at least {shown}") >= 1
     assert "end of the load; the run repairs the faults" in chart
 
 

@@ -16,7 +16,14 @@ EXAMPLES = ROOT / "examples" / "experiments"
 FILES = built_in_experiment_files() | {file.stem: file for file in sorted(EXAMPLES.glob("*.toml"))}
 ON_SOCKETS = {"batching", "rebalance", "rebalance-storm", "retry-order", "rolling-deployment", "total-outage"}
 """These use confluent-kafka."""
-TAKE_MINUTES = {"consumer-lag", "leadership-churn", "pause-or-loss", "rebalance-storm", "rolling-deployment"}
+TAKE_MINUTES = {
+    "consumer-lag",
+    "leadership-churn",
+    "pause-or-loss",
+    "rebalance-storm",
+    "rolling-deployment",
+    "two-timeouts",
+}
 
 
 def run(tmp_path, *arguments):

@@ -5,9 +5,10 @@ from xml.etree.ElementTree import fromstring
 
 import pytest
 
-from minikafka.bench.report.charts import render_bar_chart, render_timeline_chart
+from minikafka.bench.report.charts import render_chart
 from minikafka.bench.report.curves import find_curves
 from minikafka.bench.report.page import render_results_page
+from minikafka.bench.report.table import build_table
 from tests.support.experiment_results import results_with_runs
 from tests.unit.bench.report.test_charts import MARKUP, of_class, per_pixel
 
@@ -17,7 +18,7 @@ def pauses(limit, *_):
 
 
 def chart_of(sweep, runs_of_row=pauses):
-    return fromstring(render_timeline_chart(results_with_runs(sweep, runs_of_row)))
+    return fromstring(render_chart(results_with_runs(sweep, runs_of_row)))
 
 
 def text_of(element):
@@ -36,7 +37,7 @@ def test_marks_are_the_medians_and_bars_are_the_ranges_in_the_order_of_the_value
         assert 2 + (x - float(swept[0].attrib["x"])) * per_pixel(swept) == pytest.approx(limit, abs=0.05)
         heights = [(each - zero) * per_pixel(levels, "y") for each in (low, y, high)]
         assert heights == pytest.approx([limit, 1.2 * limit, 1.5 * limit], abs=0.05)
-    assert "The same in all runs: lost 0" in text_of(chart)
+    assert "In all rows: lost 0" in text_of(chart)
 
 
 def test_unmeasured_figure_leaves_a_gap_in_the_curve_instead_of_a_zero():
@@ -53,28 +54,43 @@ def test_values_that_would_hide_each_other_are_spread_out_and_the_chart_says_so(
 
 @pytest.mark.parametrize("sweep", [{}, {"seed": [1, 2]}, {"acks": [1, "all"]}, {"on": [True, False]}, {"limit": [3]}])
 def test_only_a_setting_with_several_numbers_has_curves(sweep):
-    assert find_curves(results_with_runs(sweep, lambda *_: [{}])) is None
+    assert find_curves(build_table(results_with_runs(sweep, lambda *_: [{}]))) is None
 
 
-def test_other_swept_keys_become_lines_whose_names_stay_text():
-    results = results_with_runs({"limit": [1, 2], f"client{MARKUP}": [f"{n}{MARKUP}" for n in range(7)]}, pauses)
-    chart = fromstring(render_timeline_chart(results))
-    assert len(of_class(chart, "median-line")) == 6
-    assert "Only the first 6 of 7 lines" in text_of(chart)
+def test_other_swept_keys_become_lines_and_panels_whose_names_stay_text():
+    clients = [f"{n}{MARKUP}" for n in range(7)]
+    results = results_with_runs({"limit": [1, 2], f"client{MARKUP}": clients, f"on{MARKUP}": [MARKUP, "b"]}, pauses)
+    panels = of_class(fromstring(render_chart(results)), "figure")
+    assert [len(of_class(panel, "median-line")) for panel in panels] == [2] * 7
     page = render_results_page(results)
     assert "<x a=" not in page
     assert "Mann-Whitney" in page
-    assert page.count("<section") == 14
+    assert page.count("<section") == 28
 
 
-def test_curve_of_single_runs_warns_of_chance_and_keeps_the_rows_over_time():
-    chart = chart_of({"limit": [1, 2]}, lambda limit: pauses(limit)[:1])
+def test_panels_share_their_axes_and_name_the_setting_without_an_effect():
+    def pause(fault, lag, session):
+        return [{"longest_pause_s": float({"kill": session, "both": min(lag, session), "cut": lag}[fault])}]
+
+    chart = chart_of({"fault": ["kill", "both", "cut"], "lag": [10, 30], "session": [3, 9, 18]}, pause)
+    panels = of_class(chart, "figure")
+    assert [each.text for panel in panels for each in of_class(panel, "head")] == [
+        "fault: kill",
+        "fault: both",
+        "fault: cut",
+    ]
+    remarks = [[each.text for each in of_class(panel, "quiet")] for panel in panels]
+    assert remarks == [["no effect of lag", "session"], ["session"], ["no effect of session", "session"]]
+    first, *others = ([(tick.text, tick.attrib) for tick in of_class(panel, "tick")] for panel in panels)
+    assert others == [first, first]
+    assert sorted(each.text for each in of_class(panels[1], "value")) == ["10.00", "18.00", "3.00", "9.00"]
     assert "Each mark is a single run" in text_of(chart)
-    assert len(of_class(chart, "throughput")) == 2
 
 
-def test_bar_chart_has_one_bar_for_each_row_at_its_median():
-    results = results_with_runs({"limit": [1, 2]}, lambda n: [{"longest_pause_s": s} for s in (0.0, n, 9.0)])
-    bars = of_class(fromstring(render_bar_chart(results, "pause (s)", "longest_pause_s")), "bar")
-    first, second = (float(bar.attrib["width"]) for bar in bars)
-    assert second == pytest.approx(2 * first, abs=0.2)
+def test_lower_bounds_do_not_show_that_a_setting_has_no_effect():
+    def cut_short(limit, _):
+        return [{"longest_pause_s": float(limit), "lower_bounds": ["longest_pause_s"]}]
+
+    chart = chart_of({"limit": [1, 2, 3], "acks": ["1", "all"]}, cut_short)
+    assert len(of_class(chart, "at-least")) == 6
+    assert "no effect" not in text_of(chart)

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from minikafka.bench.comparison import summarize_row
-from minikafka.bench.report.short_form import name_rows
+from minikafka.bench.report.labels import name_rows
 from minikafka.bench.results import (
     ExperimentResults,
     ExperimentRow,
@@ -19,6 +19,7 @@ from minikafka.bench.results import (
     note,
 )
 from minikafka.cli.experiments.bench_output import print_results
+from tests.support.experiment_results import results_with_runs
 
 WRITE_HARMS = ("lost", "duplicated", "reordered", "failed", "unknown")
 READ_HARMS = ("skipped", "repeated", "dirty", "results_missing", "results_duplicated", "unknown")
@@ -92,6 +93,7 @@ def show(monkeypatch):
         return stream.getvalue()
 
     monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("LINES", "40")
     monkeypatch.setenv("TERM", "dumb")
     return show
 
@@ -126,11 +128,105 @@ def test_explain_has_every_word_of_the_sentences_that_a_pipe_gets(show, seed):
     assert set(sentences.split()) <= set(show(results, explains=True).split())
 
 
+TIMEOUTS = {
+    "fault": ["leader dies", "follower dies", "follower cut from leader"],
+    "replica.lag.time.max.ms": [10000, 30000],
+    "broker.session.timeout.ms": [3000, 9000, 18000],
+}
+
+
+def pause_of(fault, lag_ms, session_ms):
+    return [{"longest_pause_s": len(fault) * 100 + lag_ms / 1000 + session_ms / 100_000}]
+
+
+def test_sweep_that_fits_is_one_table_without_its_equal_figures(show):
+    results = results_with_runs(TIMEOUTS, pause_of)
+    results.comparisons = []
+    lines = show(results).splitlines()
+    assert [line.split() for line in lines[2:5]] == [
+        ["replica.lag.", "broker.session.", "pause"],
+        ["fault", "time.max.ms", "timeout.ms", "(s)"],
+        ["leader", "dies", "10000", "3000", "1,110.03"],
+    ]
+    assert lines[22:24] == ["", "In all rows: lost 0; new leader (s) not measured."]
+
+
+@pytest.mark.parametrize("finished", [18, 17])
+def test_sweep_that_would_scroll_becomes_a_grid_with_each_figure_in_its_place(show, monkeypatch, finished):
+    monkeypatch.setenv("LINES", "24")
+    results = results_with_runs(TIMEOUTS, pause_of)
+    del results.rows[finished:], results.summaries[finished:]
+    results.comparisons = []
+    title, across, *lines = show(results).split("\n\n")[1].splitlines()
+    name, values = across.split("|")
+    assert (title.strip(), name.strip()) == ("| pause (s)", "broker.session.timeout.ms=")
+    shown = []
+    for line in lines:
+        label, _, cells = line.partition("|")
+        if not cells:
+            fault = label.removeprefix("fault=")
+        for session_ms, cell in zip(values.split(), cells.split(), strict=False):
+            [run] = pause_of(fault, int(label.partition("=")[2]), int(session_ms))
+            shown.append(cell == f"{run['longest_pause_s']:,.2f}")
+    assert shown == [True] * finished
+
+
+@pytest.mark.parametrize("lines", ["5", "500"], ids=["grids", "table"])
+def test_control_characters_of_a_user_stay_text(show, monkeypatch, lines):
+    monkeypatch.setenv("LINES", lines)
+    sweep = {f"{key}\x1b[2J": [f"{n}\x1b[2J\n" for n in range(3)] for key in "abc"}
+    results = results_with_runs(sweep, lambda a, *_: [{"lost": int(a[0])}])
+    for summary in results.summaries:
+        summary.figures = {f"{title}\x1b[2J": figure for title, figure in summary.figures.items()}
+    screen = show(results)
+    assert "\x1b" not in screen
+    assert ("|" in screen) == (lines == "5")
+
+
+def test_equal_lower_bounds_stay_in_the_table(show):
+    run = {"longest_pause_s": 3.0, "lower_bounds": ["longest_pause_s"]}
+    assert show(results_with_runs({"acks": ["1", "all"]}, lambda _: [run])).count("at least 3.00") == 2
+
+
+def test_single_row_keeps_all_its_columns(show):
+    screen = show(results_with_runs({}, lambda: [{"longest_pause_s": 3.0, "lower_bounds": ["longest_pause_s"]}]))
+    assert screen.splitlines()[3].split() == ["0", "at", "least", "3.00", "-"]
+
+
+def test_cause_that_differs_only_in_its_broker_is_said_once(show):
+    gist = Explanation("delay", "pause", ("crash",), "", "It paused after a crash.")
+
+    def paused(seed):
+        broker = str(seed % 2)
+        return [{"explanations": [Explanation("delay", "pause", (broker,), "", f"Broker {broker} died.", gist=gist)]}]
+
+    assert "\nIt paused after a crash.\n" in show(results_with_runs({"seed": [1, 2, 3]}, paused))
+    assert "\nBroker 1 died.\n" in show(results_with_runs({"seed": [1, 3]}, paused))
+
+
+def test_comparisons_with_the_same_verdicts_share_a_sentence(show):
+    def runs(acks, _):
+        return [{"lost": n + 100 * (acks == "1"), "new_leader_s": 1.0} for n in range(5)]
+
+    screen = show(results_with_runs({"acks": ["1", "all"], "fault": ["kill", "cut"]}, runs))
+    assert "\nacks=all against 1: lost is lower.\n" in screen
+    assert screen.count("against") == 2
+
+
 def test_labels_select_exactly_their_rows():
-    settings = [dict(zip("xyz", values, strict=True)) for values in product("ab", "cd", "ef")]
+    settings = [
+        dict(zip(("first.x", "second.y", "third.z"), values, strict=True)) for values in product("ab", "cd", "ef")
+    ]
+
+    def meets(conditions, setting):
+        return all(
+            setting[title] in values.split(" or ")
+            for title, values in re.findall(r"([\w.]+)=(\w(?: or \w)?)", conditions)
+        )
 
     def selects(label, setting):
-        return all(setting[title] in values.split(" or ") for title, values in re.findall(r"(\w)=([^,]+)", label))
+        rule, _, exception = label.partition("(except with")
+        return meets(rule, setting) and not (exception and meets(exception, setting))
 
     for bits in range(1, 2 ** len(settings)):
         rows = [row for row in range(len(settings)) if bits >> row & 1]

@@ -46,11 +46,22 @@ def test_path_that_is_wider_than_the_terminal_stays_on_one_line():
 
 
 @given(st.lists(st.tuples(PHRASES, WORDS, WORDS), min_size=1, max_size=9), WIDTHS, st.integers(0, 3))
-def test_table_fits_and_keeps_every_title_and_cell_whole(columns, width, keys):
+def test_table_fits_and_keeps_every_cell_and_the_words_of_titles_whole(columns, width, keys):
     titles, *rows = zip(*columns, strict=True)
     lines = draw(titles, rows, width, keys)
-    assert set(" ".join(lines).split()) == {*text.split() for column in columns for text in column}
+    shown = " ".join(lines)
+    assert {*row for row in rows} <= set(shown.split())
+    # A title can also break after a dot.
+    assert set(shown.replace(".", ". ").split()) == {*" ".join(column).replace(".", ". ").split() for column in columns}
     assert max(map(cell_len, lines)) <= width
+
+
+def test_name_of_a_config_breaks_at_its_dots_before_the_table_is_turned():
+    assert draw(["replica.lag.time.max.ms", "lost"], [["2000", "7"]], 20) == [
+        "  replica.lag.",
+        "   time.max.ms  lost",
+        "          2000     7",
+    ]
 
 
 def test_each_part_of_a_split_table_names_its_rows():
