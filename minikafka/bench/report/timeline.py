@@ -239,10 +239,10 @@ class Timeline:
         return self._left + self._time.fraction_along_axis(at_s) * (self._right - self._left)
 
     def _lay_out_fault_labels(self, row: ExperimentRow) -> Iterator[tuple[Markup, int]]:
-        """Yield the name of each fault that finds room, and its line. The end of the load and lasting faults come first."""
+        """Yield the name of each fault that finds room, and its line. The end of the load, outages and lasting faults come first."""
         lines: list[list[tuple[float, float]]] = [[] for _ in range(_FAULT_LINES_MAX)]
         marks = [(row.seconds, _describe_end_of_load(row), "quiet")] if row.seconds else []
-        faults = sorted(row.faults, key=lambda fault: not fault.lasts and fault.ended_s is None)
+        faults = sorted(row.faults, key=lambda fault: (not fault.is_outage, not fault.lasts and fault.ended_s is None))
         for at_s, name, kind in (*marks, *((fault.at_s, fault.text or fault.do, "named") for fault in faults)):
             x = self._time_to_x(at_s)
             room = min(_FAULT_WIDTH_MAX, max(x, self.width - x) - 14)
