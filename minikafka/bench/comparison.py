@@ -6,8 +6,8 @@ from statistics import median
 from typing import NamedTuple
 
 from minikafka.bench.figures import count_records_that_could_change, format_metric, metric_value, round_metric
+from minikafka.bench.labels import name_rows
 from minikafka.bench.rank_test import compare_ranks
-from minikafka.bench.report.labels import name_rows
 from minikafka.bench.results import (
     Comparison,
     ExperimentResults,

@@ -9,7 +9,7 @@ from typing import Any
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.file.sweep import SweepRow, parse_and_expand_sweep
-from minikafka.bench.report.labels import format_settings_as_prefix, varying_titles
+from minikafka.bench.labels import format_settings_as_prefix, varying_titles
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import run_row, run_rows_on_dask
 from minikafka.bench.sweep_results import Run, complete_results, settings_by_short_name

@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from itertools import batched
 
+from minikafka.bench.labels import row_names, shared_settings_text
 from minikafka.bench.report import curves
 from minikafka.bench.report.bars import draw_bars
 from minikafka.bench.report.drawing import BOLD, LINE, Drawing, draw_lines, placed, text_width, wrap_to_width
-from minikafka.bench.report.labels import row_names, shared_settings_text
 from minikafka.bench.report.short_form import describe_conditions
 from minikafka.bench.report.shown_rows import rows_to_show
 from minikafka.bench.report.table import Table, build_table, describe_figures

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial
 
 from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly
+from minikafka.bench.labels import row_names, shared_settings_text
 from minikafka.bench.report.charts import PICTURE_WIDTH, STYLE, draw_picture
-from minikafka.bench.report.labels import row_names, shared_settings_text
 from minikafka.bench.report.short_form import Statement, build_short_form
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show
 from minikafka.bench.report.table import Table, build_table

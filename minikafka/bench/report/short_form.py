@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, 
 from functools import partial
 from typing import NamedTuple
 
-from minikafka.bench.report.labels import name_rows
+from minikafka.bench.labels import name_rows
 from minikafka.bench.report.shown_rows import worst_run
 from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, OutcomeCause
 from minikafka.core.base.words import format_list

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from minikafka.bench.comparison import format_range, summarize_figure
 from minikafka.bench.figures import format_metric, metric_value, round_metric
-from minikafka.bench.report.labels import varying_titles
+from minikafka.bench.labels import varying_titles
 from minikafka.bench.results import ExperimentResults, FigureRange
 
 _HARMS_OF_WRITES = {

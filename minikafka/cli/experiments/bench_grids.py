@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from minikafka.bench.report.labels import format_settings
+from minikafka.bench.labels import format_settings
 from minikafka.cli.terminal.tables import Line
 from minikafka.cli.terminal.text import Heading, printable, text_width, wrap_line
 

@@ -4,7 +4,7 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 
 from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly
-from minikafka.bench.report.labels import format_settings, format_settings_as_prefix, varying_titles
+from minikafka.bench.labels import format_settings, format_settings_as_prefix, varying_titles
 from minikafka.bench.report.short_form import Statement, build_short_form, describe_unknown_causes
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_findings
 from minikafka.bench.report.table import Table, build_table, measure_column

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from minikafka.bench.comparison import summarize_row
-from minikafka.bench.report.labels import name_rows
+from minikafka.bench.labels import name_rows
 from minikafka.bench.results import (
     ExperimentResults,
     ExperimentRow,
