@@ -9,16 +9,14 @@ from minikafka.bench.experiment import ExperimentFailed, TopicPlan
 from minikafka.bench.fault_kinds import SetConfig
 from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, TRANSACTIONS_TOPIC, CoordinatorKey
-from minikafka.cluster.client.admin_client import replicas_led_by
+from minikafka.cluster.client.admin_client import default_replication_factor, replicas_led_by
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemotePartition
-from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.config.values import format_config_value
-from minikafka.core.wire.shapes import Shape, field_or_default
-from minikafka.core.wire.versions import ApiKey
+from minikafka.core.wire.shapes import field_or_default
 from minikafka.faults import ElectLeader, Fault, LeaderFault, MoveCoordinator, MoveLeader, Reassign, listed
 
 INITIAL_VALUE = b"v" * 100
@@ -51,10 +49,9 @@ async def create_topic(
     Raises:
         ExperimentFailed: the topic exists, or the cluster refuses it.
     """
-    factor = plan.replication_factor or min(3, len(brokers or monitor.brokers))
+    factor = plan.replication_factor or default_replication_factor(brokers or monitor.brokers)
     if brokers and factor > len(brokers):
         raise ExperimentFailed(f"topic {name} needs {factor} brokers, but names {len(brokers)}")
-    configs = {key: format_config_value(value) for key, value in plan.config.items()}
     replicas = [
         [*brokers, *brokers][number % len(brokers) :][:factor] for number in range(plan.partitions if brokers else 0)
     ]
@@ -64,7 +61,7 @@ async def create_topic(
         nonlocal attempts
         attempts += 1
         try:
-            await client.admin.create_topic(name, plan.partitions, factor, configs, replicas)
+            await client.admin.create_topic(name, plan.partitions, factor, plan.config, replicas)
         except KafkaError as error:
             if error.code != ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
@@ -115,10 +112,8 @@ async def fetch_group_state(monitor: ClusterMonitor, group: str) -> str:
     """Return the state of a group, such as "Empty"; "Dead" if it does not exist."""
 
     async def send_request(client: RemoteCluster, _: int) -> str:
-        shape: Shape = {"states_filter": [], "types_filter": []}
-        response = await client.request(await monitor.wait_for_coordinator(group), ApiKey.LIST_GROUPS, shape)
-        raise_for_error_code(response.error_code)
-        own = (listing for listing in response.groups if listing.group_id == group)
+        listings = await client.admin.list_groups(await monitor.wait_for_coordinator(group))
+        own = (listing for listing in listings if listing.group_id == group)
         return next((field_or_default(listing, "group_state", "Empty") for listing in own), "Dead")
 
     return await monitor.retry_on_healthy_broker(send_request, f"the request for the state of group {group}")
@@ -244,7 +239,7 @@ async def elect_preferred_leaders(monitor: ClusterMonitor, layouts: Mapping[Topi
         ]
         if wrong:
             try:
-                await client.admin.elect_preferred_leaders(wrong)
+                await client.admin.elect_leaders(wrong)
             except KafkaError as error:
                 if error.code != ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE:  # it is still catching up
                     raise

@@ -10,22 +10,23 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Mapp
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.results import RoleChange
 from minikafka.bench.run.broker_polls import BrokerPolls
 from minikafka.bench.run.connectivity import Connectivity
 from minikafka.bench.run.partition_states import PartitionStates
+from minikafka.cluster.client.admin_client import metadata_request
 from minikafka.cluster.client.cluster_connections import (
     RemoteBroker,
     RemoteCluster,
     RemotePartition,
     parse_bootstrap_servers,
+    parse_topic,
 )
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
-from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 lazy from minikafka.cluster.client.client_security import ClientSecurity
@@ -196,10 +197,14 @@ class ClusterMonitor:
         self, client: RemoteCluster, broker: int, topics: Sequence[str] | None
     ) -> dict[TopicPartition, RemotePartition]:
         """Return the partitions of some topics, or of all, as one broker reports them."""
-        response = await client.request(broker, ApiKey.METADATA, _build_metadata_request(topics))
+        response = await client.request(broker, ApiKey.METADATA, metadata_request(topics))
         for node in response.brokers:
             self.brokers[int(node.node_id)] = RemoteBroker(node.node_id, node.host, node.port, node.rack)
-        return _parse_partitions(response)
+        return {
+            TopicPartition(topic.name, state.number): replace(state, isr=tuple(sorted(state.isr)), offline=())
+            for topic in map(parse_topic, response.topics)
+            for state in topic.partitions
+        }
 
     @staticmethod
     def have_leader_and_full_isr(partitions: Mapping[TopicPartition, RemotePartition]) -> bool:
@@ -318,12 +323,7 @@ class ClusterMonitor:
             await self._poll_quorum(client, broker)
 
     async def _poll_quorum(self, client: RemoteCluster, broker: int) -> None:
-        """Metadata names any broker as the controller; DescribeQuorum names the real one."""
-        asked = {"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [{"partition_index": 0}]}
-        response = await client.request(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [asked]})
-        raise_for_error_code(response.error_code)
-        quorum = response.topics[0].partitions[0]
-        raise_for_error_code(quorum.error_code)
+        quorum = await client.admin.describe_quorum(broker)
         voters = sorted(int(voter.replica_id) for voter in quorum.current_voters)
         if quorum.leader_epoch >= self._controller_epoch and voters != self.voters:
             self.voter_changes.append((self.now_s(), voters))
@@ -343,21 +343,3 @@ def role_change_of(partition: TopicPartition, state: RemotePartition, at_s: floa
     """Return the leader and the ISR in a partition's metadata."""
     leader = None if state.leader < 0 else state.leader
     return RoleChange(round(at_s, 3), str(partition), leader, list(state.isr), state.leader_epoch)
-
-
-def _build_metadata_request(topics: Sequence[str] | None) -> Shape:
-    wanted = None if topics is None else [{"name": name, "topic_id": None} for name in topics]
-    return {"topics": wanted, "allow_auto_topic_creation": False}
-
-
-def _parse_partitions(metadata: Any) -> dict[TopicPartition, RemotePartition]:
-    partitions = {}
-    for topic in metadata.topics:
-        for state in sorted(topic.partitions, key=lambda state: state.partition_index):
-            index = int(state.partition_index)
-            replicas = tuple(map(int, state.replica_nodes))
-            isr = tuple(sorted(map(int, state.isr_nodes)))
-            partitions[TopicPartition(topic.name, index)] = RemotePartition(
-                index, int(state.leader_id), int(state.leader_epoch), replicas, isr, ()
-            )
-    return partitions

@@ -196,7 +196,9 @@ class LogReader:
         self, client: RemoteCluster, partition: TopicPartition, time: int, isolation_level: int | None = _WATERMARK
     ) -> int:
         leader = self._monitor.partitions[partition].leader
-        offsets = await client.list_offsets(partition.topic, leader, [partition.partition], time, isolation_level)
+        offsets = await client.admin.list_offsets_at(
+            leader, partition.topic, [partition.partition], time, isolation_level
+        )
         return offsets[partition.partition]
 
     async def _read_to_end(self, client: RemoteCluster, partition: TopicPartition, stored: StoredRecords) -> None:

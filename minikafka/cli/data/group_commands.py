@@ -2,9 +2,8 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any
 
 from minikafka.cli.data.group_notes import GroupNotes
 from minikafka.cli.data.positions import (
@@ -28,60 +27,30 @@ from minikafka.cluster.admin.offset_reset import (
     plan_offset_reset,
     refuse_offset_beyond_all_ends,
 )
-from minikafka.cluster.client.admin_client import EARLIEST, LATEST
+from minikafka.cluster.remote.remote_group_source import OFFSETS_TOPIC, RemoteGroupSource
 from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator, with_offsets
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.lag import sum_lags
-from minikafka.core.wire.shapes import Shape
-from minikafka.core.wire.versions import ApiKey
 
-_OFFSETS_TOPIC = "__consumer_offsets"
 _SUMMARY = ("GROUP", "TYPE", "STATE", "MEMBERS", "LAG")
 
 
-class _BlockingGroupSource:
-    """Runs the blocking functions of `group_view.py` in a thread, and sends their requests."""
-
-    def __init__(self, clients: ClusterClients) -> None:
-        self._cluster = clients.cluster
-        self._admin = clients.admin
-        self._loop = asyncio.get_running_loop()
-
-    async def run_reader_in_thread[T](self, function: Callable[[_BlockingGroupSource], T]) -> T:
-        """Return the result of a function that reads from this source."""
-        return await self._loop.run_in_executor(None, function, self)
-
-    def _run_in_loop[T](self, request: Coroutine[Any, Any, T]) -> T:
-        return asyncio.run_coroutine_threadsafe(request, self._loop).result()
-
-    def send_request(self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None) -> Any:
-        """Return a broker's response."""
-        return self._run_in_loop(self._cluster.send_admin_request(broker_id, key, shape, max_version))
-
-    def group_coordinator(self, group_id: str) -> int:
-        """Return the broker that coordinates a group."""
-        return self._run_in_loop(self._admin.coordinator(group_id))
-
-    def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
-        """Return log start and high watermark of each partition; None without a leader."""
-        try:
-            leaders = self._run_in_loop(self._admin.leaders_by_partition(topic))
-        except KafkaError as error:
-            if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                return ()
-            raise
-        led = {number for number, leader in leaders.items() if leader >= 0}
-        starts = self._run_in_loop(self._admin.list_offsets(topic, led, EARLIEST))
-        ends = self._run_in_loop(self._admin.list_offsets(topic, led, LATEST))
-        return [(starts[number], ends[number]) if number in led else None for number in leaders]
+async def _read_in_thread[T](clients: ClusterClients, read: Callable[[RemoteGroupSource], T]) -> T:
+    """Return the result of a function of `group_view.py`. These block, because the waits of a cluster share them."""
+    loop = asyncio.get_running_loop()
+    source = RemoteGroupSource(
+        clients.cluster,
+        lambda request: asyncio.run_coroutine_threadsafe(request, loop).result(),
+        skips_unavailable=False,
+    )
+    return await loop.run_in_executor(None, read, source)
 
 
 async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool, offsets: bool = True) -> Group:
-    source = _BlockingGroupSource(clients)
-    read = partial(source.run_reader_in_thread, partial(read_group, name=name, offsets=offsets))
+    read = partial(read_group, name=name, offsets=offsets)
     try:
-        group = await clients.admin.call_with_retries(read)
+        group = await clients.admin.call_with_retries(partial(_read_in_thread, clients, read))
     except KafkaError as error:
         if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
             raise
@@ -99,21 +68,21 @@ def list_groups(target: ConnectionOptions) -> int:
     command = "minikafka groups list"
 
     async def fetch_and_print(clients: ClusterClients) -> None:
-        offsets_topic = (await clients.cluster.describe_topics([_OFFSETS_TOPIC]))[_OFFSETS_TOPIC]
+        offsets_topic = (await clients.cluster.describe_topics([OFFSETS_TOPIC]))[OFFSETS_TOPIC]
         leaders = {partition.leader for partition in offsets_topic.partitions}
         is_complete = leaders <= clients.cluster.brokers.keys()
         # A user may list groups without the right to describe their topic.
         brokers = [broker for broker in clients.cluster.brokers if broker in leaders or not leaders]
         if is_stdout_terminal():
-            groups = await _BlockingGroupSource(clients).run_reader_in_thread(
-                lambda source: [*read_groups_of_coordinator(source, broker) for broker in brokers]
+            groups = await _read_in_thread(
+                clients, lambda source: [*read_groups_of_coordinator(source, broker) for broker in brokers]
             )
             _require_single_coordinators([group.name for group in groups])
             print_aligned_columns(_SUMMARY, sorted(map(_group_summary_row, groups)))
             if not groups and is_complete:
                 show_text("No groups were found.")
         else:
-            names = [name for broker in brokers for name in await clients.admin.group_names(broker)]
+            names = [each.group_id for broker in brokers for each in await clients.admin.list_groups(broker)]
             _require_single_coordinators(names)
             show_lines(sorted(names))
         if not is_complete:
@@ -153,7 +122,7 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
         notes = await asyncio.get_running_loop().run_in_executor(None, GroupNotes, command, clients, name)
         if not group.offsets.keys() >= set(notes.partitions):
             read = partial(with_offsets, group=group, assigned=notes.partitions)
-            group = await _BlockingGroupSource(clients).run_reader_in_thread(read)
+            group = await clients.admin.call_with_retries(partial(_read_in_thread, clients, read))
         print_aligned_columns(_SUMMARY, [_group_summary_row(group)])
         readers = {partition: member.member_id for member in group.members for partition in member.partitions}
         offsets = [

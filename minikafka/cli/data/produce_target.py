@@ -107,8 +107,8 @@ class TargetTopic:
 
     async def _add_to_sample(self, sample: set[tuple[bytes, int]], leader: int, numbers: list[int], share: int) -> None:
         cluster = self._clients.cluster
-        starts = await cluster.list_offsets(self._topic, leader, numbers, EARLIEST, 0)
-        ends = await cluster.list_offsets(self._topic, leader, numbers, LATEST, 0)
+        starts = await cluster.admin.list_offsets_at(leader, self._topic, numbers, EARLIEST, 0)
+        ends = await cluster.admin.list_offsets_at(leader, self._topic, numbers, LATEST, 0)
         for number in [number for number in numbers if starts[number] < ends[number]][:share]:
             partition = TopicPartition(self._topic, number)
             first = max(starts[number], ends[number] - write_rules.SAMPLE_RECORDS)

@@ -10,15 +10,11 @@ from contextlib import suppress
 from typing import Any
 
 from minikafka.cluster.client.cluster_connections import RemotePartition
-from minikafka.cluster.client.errors import RETRY_S, is_retriable_error, raise_for_error_code
+from minikafka.cluster.client.errors import RETRY_S, is_retriable_error
 from minikafka.cluster.remote.surveyed_cluster import SurveyedCluster
 from minikafka.core.base.errors import ConnectionLost, KafkaError
-from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
 from minikafka.core.quorum.commit import majority_count
-from minikafka.core.wire.shapes import Shape, field_or_default
-from minikafka.core.wire.versions import ApiKey
-
-_QUORUM: Shape = {"topics": [{"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [{"partition_index": 0}]}]}
+from minikafka.core.wire.shapes import field_or_default
 
 
 async def find_doubtful_partitions(
@@ -55,11 +51,11 @@ async def are_leaders_confirmed(
 
 async def _wait_until_broker_follows_quorum(cluster: SurveyedCluster, broker: int) -> None:
     """A controller that is cut off also responds for a while, so wait until most voters have fetched again."""
-    first = await _describe_quorum(cluster, broker)
+    first = await cluster.admin.describe_quorum(broker)
     earlier = _fetch_times(first)
     while True:
         await asyncio.sleep(RETRY_S)
-        quorum = await _describe_quorum(cluster, broker)
+        quorum = await cluster.admin.describe_quorum(broker)
         times = _fetch_times(quorum)
         # Version 0 of the response has no times.
         active = [voter for voter, time in times.items() if time is None or time != earlier.get(voter)]
@@ -70,11 +66,3 @@ async def _wait_until_broker_follows_quorum(cluster: SurveyedCluster, broker: in
 
 def _fetch_times(quorum: Any) -> Mapping[int, int | None]:
     return {each.replica_id: field_or_default(each, "last_fetch_timestamp", None) for each in quorum.current_voters}
-
-
-async def _describe_quorum(cluster: SurveyedCluster, broker: int) -> Any:
-    response = await cluster.request(broker, ApiKey.DESCRIBE_QUORUM, _QUORUM)
-    raise_for_error_code(response.error_code)
-    (quorum,) = response.topics[0].partitions
-    raise_for_error_code(quorum.error_code)
-    return quorum

@@ -140,7 +140,7 @@ class LeaderAdmin:
         )
         topic_partition = TopicPartition(topic, partition)
         with explain_errors_from_lost_majority(view):
-            await in_process_admin_client(view).elect_preferred_leaders([topic_partition])
+            await in_process_admin_client(view).elect_leaders([topic_partition])
 
         def brokers_know_new_leader() -> bool:
             states = (image.partition(topic_partition) for image in view.metadata_of_reachable_brokers())

@@ -11,13 +11,13 @@ from minikafka.cluster.admin.controller import (
     wait_for_metadata_change,
 )
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.client.admin_client import default_replication_factor
 from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.config.keys import ConfigInput
-from minikafka.core.config.values import format_config_value
 from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
 
 MOVE_TIMEOUT_S = 60.0
@@ -64,10 +64,9 @@ class TopicAdmin:
         """
         self._notify_fault_callbacks(CreateTopic(name, partitions, replication_factor, dict(config or {}) or None))
         if replication_factor is None:
-            replication_factor = -1 if self._has_default_factor else min(3, len(self._brokers.ids))
-        configs = {key: format_config_value(value) for key, value in (config or {}).items()}
-        with suggest_topic_configs(configs), explain_errors_from_lost_majority(self._view):
-            topic_id = await self._admin.create_topic(name, partitions, replication_factor, configs)
+            replication_factor = -1 if self._has_default_factor else default_replication_factor(self._brokers.ids)
+        with suggest_topic_configs(config or ()), explain_errors_from_lost_majority(self._view):
+            topic_id = await self._admin.create_topic(name, partitions, replication_factor, config)
         assert topic_id is not None, "the newest version of the response has the id"
         is_ready = topic_ready_predicate(self._view, name, topic_id)
         await self._waits.wait_for_step(

@@ -13,11 +13,13 @@ from uuid import UUID
 
 from minikafka.cluster.client.errors import RETRY_S, is_retriable_error, raise_for_error_code
 from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
-from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.ids import METADATA_PARTITION, TopicPartition
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.wire.shapes import Shape, create_topics_entry, field_or_default, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 from minikafka.unpatched import asyncio
+lazy from minikafka.core.config.keys import ConfigInput
+lazy from minikafka.core.config.values import format_config_value
 
 type SendRequest = Callable[[int | None, ApiKey, Shape, int | None], Awaitable[Any]]
 """Takes a broker (None for one that reaches the controller), an API, a request, and the newest
@@ -37,6 +39,17 @@ _SET_FOR_TOPIC = 1
 _COMMIT_BY_NAME = 8
 """A version of OffsetCommit that has the names of topics."""
 _POLICY = "cleanup.policy"
+
+
+def default_replication_factor(brokers: Collection[object]) -> int:
+    """Return the replicas of a topic for which the user gives no number. Kafka's own default is 1."""
+    return min(3, len(brokers))
+
+
+def metadata_request(topics: Iterable[str] | None, *, create: bool = False) -> Shape:
+    """Return the request for the metadata of some topics, or with None of all."""
+    wanted = None if topics is None else [{"name": name, "topic_id": None} for name in topics]
+    return {"topics": wanted, "allow_auto_topic_creation": create}
 
 
 def refuse_protected_topic(topic: str, consequence: str) -> None:
@@ -83,7 +96,7 @@ class AdminClient:
         name: str,
         partitions: int = -1,
         replication_factor: int = -1,
-        config: Mapping[str, str] | None = None,
+        config: Mapping[str, ConfigInput] | None = None,
         replicas: Sequence[Sequence[int]] = (),
     ) -> UUID | None:
         """Create a topic, and return its id if the broker reports it.
@@ -92,7 +105,8 @@ class AdminClient:
             partitions: -1 takes the broker's default, as for `replication_factor`.
             replicas: the brokers of each partition, in place of the two numbers.
         """
-        topic = create_topics_entry(name, partitions, replication_factor, (config or {}).items())
+        configs = [(key, format_config_value(value)) for key, value in (config or {}).items()]
+        topic = create_topics_entry(name, partitions, replication_factor, configs)
         if replicas:
             assignments = [
                 {"partition_index": number, "broker_ids": list(brokers)} for number, brokers in enumerate(replicas)
@@ -130,8 +144,7 @@ class AdminClient:
         return dict(sorted((entry.partition_index, entry.leader_id) for entry in partitions))
 
     async def _topic_metadata(self, topic: str) -> Any:
-        shape: Shape = {"topics": [{"name": topic, "topic_id": None}], "allow_auto_topic_creation": False}
-        (metadata,) = (await self._send(None, ApiKey.METADATA, shape, None)).topics
+        (metadata,) = (await self._send(None, ApiKey.METADATA, metadata_request([topic]), None)).topics
         raise_for_error_code(metadata.error_code, f"topic {topic!r}")
         return metadata
 
@@ -152,17 +165,31 @@ class AdminClient:
         async def ask_leaders() -> dict[int, int]:
             offsets: dict[int, int] = {}
             for leader, numbers in (await self._partitions_by_leader(topic, partitions)).items():
-                wanted = [
-                    {"partition_index": number, "current_leader_epoch": -1, "timestamp": timestamp_ms}
-                    for number in numbers
-                ]
-                shape: Shape = {"replica_id": -1, "topics": [{"name": topic, "partitions": wanted}]}
-                (result,) = (await self._send(leader, ApiKey.LIST_OFFSETS, shape, None)).topics
-                _raise_first_error(result.partitions)
-                offsets |= {entry.partition_index: entry.offset for entry in result.partitions}
+                offsets |= await self.list_offsets_at(leader, topic, numbers, timestamp_ms)
             return offsets
 
         return await self.call_with_retries(ask_leaders)
+
+    async def list_offsets_at(
+        self, leader: int, topic: str, partitions: Sequence[int], timestamp_ms: int, isolation: int | None = 0
+    ) -> dict[int, int]:
+        """Work like `list_offsets`, but ask one leader once.
+
+        Args:
+            isolation: None also counts the records above the high watermark, as Kafka's tools do.
+        """
+        wanted = [
+            {"partition_index": each, "current_leader_epoch": -1, "timestamp": timestamp_ms} for each in partitions
+        ]
+        topics = [{"name": topic, "partitions": wanted}]
+        shape: Shape = {
+            "replica_id": -2 if isolation is None else -1,
+            "isolation_level": isolation or 0,
+            "topics": topics,
+        }
+        (result,) = (await self._send(leader, ApiKey.LIST_OFFSETS, shape, None)).topics
+        _raise_first_error(result.partitions)
+        return {int(entry.partition_index): int(entry.offset) for entry in result.partitions}
 
     async def delete_all_records(self, topic: str) -> None:
         """Delete all records of a topic. Its offsets continue from where they are.
@@ -214,11 +241,7 @@ class AdminClient:
         response = await self._send(None, ApiKey.ALTER_PARTITION_REASSIGNMENTS, shape, None)
         _raise_first_error([response, *(result for topic in response.responses for result in topic.partitions)])
 
-    async def elect_preferred_leaders(self, partitions: Iterable[TopicPartition]) -> None:
-        """Make the first replica of each partition its leader, unless it leads already."""
-        await self.elect_leaders(partitions, unclean=False)
-
-    async def elect_leaders(self, partitions: Iterable[TopicPartition], *, unclean: bool) -> None:
+    async def elect_leaders(self, partitions: Iterable[TopicPartition], *, unclean: bool = False) -> None:
         """Request preferred or unclean elections. A partition that needs none is not an error."""
         kind = _UNCLEAN_ELECTION if unclean else _PREFERRED_ELECTION
         wanted = [{"topic": topic, "partitions": [number]} for topic, number in partitions]
@@ -230,6 +253,15 @@ class AdminClient:
                 result for result in topic.partition_result if result.error_code != ErrorCode.ELECTION_NOT_NEEDED
             )
 
+    async def describe_quorum(self, broker: int | None = None) -> Any:
+        """Return the state of the metadata quorum. Unlike Metadata, it names the real controller."""
+        topic = {"topic_name": METADATA_PARTITION.topic, "partitions": [{"partition_index": 0}]}
+        response = await self._send(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [topic]}, None)
+        raise_for_error_code(response.error_code)
+        (quorum,) = response.topics[0].partitions
+        raise_for_error_code(quorum.error_code)
+        return quorum
+
     # --- configs -----------------------------------------------------------------------------
 
     async def describe_configs(self, topic_or_broker: str | int) -> list[Any]:
@@ -240,11 +272,13 @@ class AdminClient:
         _raise_first_error(response.results)
         return sorted(response.results[0].configs, key=lambda entry: str(entry.name))
 
-    async def alter_configs(self, topic_or_broker: str | int | None, changes: Mapping[str, str | None]) -> None:
+    async def alter_configs(self, topic_or_broker: str | int | None, changes: Mapping[str, ConfigInput | None]) -> None:
         """Set configs of a topic, of a broker, or with None of all brokers. The value None restores the default."""
         broker, resource = _broker_and_config_resource(topic_or_broker)
         configs = [
-            {"name": name, "config_operation": _DELETE if value is None else _SET, "value": value}
+            {"name": name, "config_operation": _DELETE, "value": None}
+            if value is None
+            else {"name": name, "config_operation": _SET, "value": format_config_value(value)}
             for name, value in changes.items()
         ]
         shape: Shape = {"resources": [{**resource, "configs": configs}]}
@@ -288,11 +322,11 @@ class AdminClient:
                 return f" (transactional.id {state.transactional_id!a})"
         return ""
 
-    async def group_names(self, broker: int) -> list[str]:
-        """Return the names of the groups that a broker coordinates."""
+    async def list_groups(self, broker: int) -> Sequence[Any]:
+        """Return an entry for each of the groups that a broker coordinates."""
         response = await self._send(broker, ApiKey.LIST_GROUPS, {}, None)
         raise_for_error_code(response.error_code)
-        return [group.group_id for group in response.groups]
+        return list(response.groups)
 
     async def commit_offsets(self, group: str, offsets: Mapping[TopicPartition, int]) -> None:
         """Commit offsets for a group without members."""

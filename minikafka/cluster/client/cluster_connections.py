@@ -6,12 +6,12 @@ error. Counterpart: the network code of the Java clients.
 """
 
 import uuid
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Self
 lazy import random
 
-from minikafka.cluster.client.admin_client import AdminClient
+from minikafka.cluster.client.admin_client import AdminClient, metadata_request
 from minikafka.cluster.client.connection import ClientConnection, build_readable_request
 from minikafka.cluster.client.errors import Backoff, ConnectionClosed, raise_for_error_code
 from minikafka.cluster.views.fetched_records import FETCH_VERSION, parse_complete_batches
@@ -152,16 +152,14 @@ class RemoteCluster:
             names: None returns all topics, an empty list none.
             create: let the broker create missing topics, if its config allows it.
         """
-        wanted = None if names is None else [{"name": name, "topic_id": None} for name in names]
-        shape: Shape = {"topics": wanted, "allow_auto_topic_creation": create}
-        answer = await self._request_from_any_broker(ApiKey.METADATA, shape)
+        answer = await self._request_from_any_broker(ApiKey.METADATA, metadata_request(names, create=create))
         self.controller = int(answer.controller_id)
         self.cluster_id = field_or_default(answer, "cluster_id", None)
         self.brokers = {
             int(broker.node_id): RemoteBroker(broker.node_id, broker.host, broker.port, broker.rack)
             for broker in answer.brokers
         }
-        return {topic.name: _parse_topic(topic) for topic in answer.topics}
+        return {topic.name: parse_topic(topic) for topic in answer.topics}
 
     async def describe_topic(self, name: str, *, create: bool = False) -> RemoteTopic:
         """Return one topic.
@@ -200,29 +198,6 @@ class RemoteCluster:
             # Nothing was sent. Since KIP-590, every broker forwards to the controller.
             return await self._request_from_any_broker(key, shape)
         return await self.request(controller, key, shape, max_version)
-
-    async def list_offsets(
-        self, topic: str, leader: int, partitions: Sequence[int], timestamp: int, isolation: int | None
-    ) -> dict[int, int]:
-        """Return the offset at a time (-1 latest, -2 earliest) for partitions of one leader.
-
-        Args:
-            isolation: None also counts the records above the high watermark, as Kafka's tools do.
-        """
-        wanted = [
-            {"partition_index": number, "current_leader_epoch": -1, "timestamp": timestamp} for number in partitions
-        ]
-        shape: Shape = {
-            "replica_id": -2 if isolation is None else -1,
-            "isolation_level": isolation or 0,
-            "topics": [{"name": topic, "partitions": wanted}],
-        }
-        answer = await self.request(leader, ApiKey.LIST_OFFSETS, shape)
-        offsets = {}
-        for result in answer.topics[0].partitions:
-            raise_for_error_code(result.error_code)
-            offsets[int(result.partition_index)] = int(result.offset)
-        return offsets
 
     async def fetch(self, leader: int, request: FetchRequest) -> dict[TopicPartition, FetchPartitionResponse]:
         """Send a `fetch_request`; return the results, for `records_and_next_offset`."""
@@ -320,7 +295,8 @@ class RemoteCluster:
         raise failure
 
 
-def _parse_topic(topic: Any) -> RemoteTopic:
+def parse_topic(topic: Any) -> RemoteTopic:
+    """Return a topic of a Metadata response."""
     topic_id = field_or_default(topic, "topic_id", None)
     partitions = [
         RemotePartition(

@@ -276,7 +276,9 @@ class RemoteConsumer:
         self, leader: int, partitions: list[TopicPartition], timestamp: int, isolation: Isolation = "read_uncommitted"
     ) -> dict[int, int]:
         numbers = [topic_partition.partition for topic_partition in partitions]
-        return await self._cluster.list_offsets(self._topic, leader, numbers, timestamp, ISOLATION_LEVELS[isolation])
+        return await self._cluster.admin.list_offsets_at(
+            leader, self._topic, numbers, timestamp, ISOLATION_LEVELS[isolation]
+        )
 
     async def _fetch_from_leader(self, leader: int, partitions: list[TopicPartition]) -> None:
         """Fetch from one leader until an error, which ends `fetch` unless a retry may help."""

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from minikafka.broker.broker import incarnation_id
 from minikafka.cluster.admin.topics import topic_ready_predicate
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.client.admin_client import default_replication_factor
 from minikafka.cluster.importing.segment_files import refuse_import_on_os_error
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.views.observe import ClusterView
@@ -62,7 +63,7 @@ class Importer:
         assert isinstance(hosting, LocalHosting)
         config = cluster.configs[cluster.ids[0]]
         now_ms = hosting.clock.wall_ms()
-        factor = min(3, len(cluster.ids))
+        factor = default_replication_factor(cluster.ids)
         if has_default_factor:
             factor = config.default_replication_factor
         generator = cluster.seeds.new_generator("import")

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable
 
 from msgspec.structs import replace
 
+from minikafka.cluster.client.admin_client import default_replication_factor
 from minikafka.cluster.importing.imported_disks import build_imported_metadata_image, describe_imported_topics
 from minikafka.cluster.importing.imported_logs import abort_open_transactions, load_log, newest_replica_directories
 from minikafka.cluster.importing.partition_directories import find_partitions
@@ -40,7 +41,7 @@ def import_logs_into_storage(
         message = f"broker {config.node_id} cannot import: only the voters can, each the same DIR"
         raise ImportRefused(message)
     generator = Seeds(cluster_id).new_generator("import")
-    factor = min(3, len(voters))
+    factor = default_replication_factor(voters)
     with refuse_import_on_os_error():
         directories = newest_replica_directories(find_partitions(sources))
         topics = describe_imported_topics(directories.values(), config, factor, lambda: random_id(generator))

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any, NoReturn, Self, override
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.cluster.client.admin_client import default_replication_factor, metadata_request
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
@@ -48,11 +49,7 @@ from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import MaybeNone, PartitionState, Record
-from minikafka.cluster.waits.conditions import (
-    LeadersCondition,
-    predicate_condition,
-    replicas_in_sync_condition,
-)
+from minikafka.cluster.waits.conditions import LeadersCondition, predicate_condition, replicas_in_sync_condition
 from minikafka.cluster.waits.consumption import Consumption
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, records_condition
@@ -62,7 +59,7 @@ from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
 from minikafka.core.base.properties import client_properties_file
 from minikafka.core.config.keys import ConfigInput
 from minikafka.core.config.values import format_config_value
-from minikafka.core.wire.shapes import Shape, field_or_default
+from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 lazy from minikafka.cluster.client.client_security import ClientSecurity
 
@@ -257,9 +254,8 @@ class ExistingCluster:
         config: Mapping[str, ConfigInput] | None = None,
     ) -> None:
         """Create a topic and wait until every partition has a leader; see `Cluster`."""
-        factor = min(3, len(self.brokers)) if replication_factor is None else replication_factor
-        texts = {key: format_config_value(value) for key, value in (config or {}).items()}
-        self._thread.run(self._remote.admin.create_topic(name, partitions, factor, texts))
+        factor = default_replication_factor(self.brokers) if replication_factor is None else replication_factor
+        self._thread.run(self._remote.admin.create_topic(name, partitions, factor, config))
         self._usage.created.add(name)
         self._cleanup_log.in_use.add(name)
 
@@ -299,8 +295,7 @@ class ExistingCluster:
 
     def _metadata_of(self, broker: int, topic: str) -> Any:
         """Return a topic in a broker's Metadata response; it has no partitions if the broker lacks it."""
-        shape: Shape = {"topics": [{"name": topic, "topic_id": None}], "allow_auto_topic_creation": False}
-        (metadata,) = self._reader.send_request(broker, ApiKey.METADATA, shape).topics
+        (metadata,) = self._reader.send_request(broker, ApiKey.METADATA, metadata_request([topic])).topics
         return metadata
 
     def leader(self, topic: str, partition: int) -> int | MaybeNone:

@@ -8,14 +8,12 @@ raise no error: if a fault holds something back, the read that follows shows wha
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress
-from typing import Any
 
 from minikafka.cluster.client.admin_client import LATEST
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS
 from minikafka.core.base.errors import RETRIABLE, ConnectionLost, ErrorCode, KafkaError
-from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -26,7 +24,6 @@ _POLL_S = 0.005
 _POLL_MAX_S = 0.05
 _UNLISTED_MARKERS_S = 0.5
 """The wait for markers if the brokers cannot list transactions, as before Kafka 3.0."""
-_QUORUM: Shape = {"topics": [{"topic_name": METADATA_PARTITION.topic, "partitions": [{"partition_index": 0}]}]}
 _DECIDED = ("PrepareCommit", "PrepareAbort")
 
 
@@ -63,14 +60,14 @@ class RemoteCatchUp:
                 await self._wait_for_markers(unstable)
 
     async def _wait_for_metadata(self) -> None:
-        quorum = await self._describe_quorum(None)
+        quorum = await self._cluster.admin.describe_quorum()
         offset = quorum.high_watermark
         if offset == self._applied_offset:
             return
 
         async def have_brokers_fetched() -> bool:
             await self._cluster.describe_topics([])  # the broker that is asked may still list a fenced one
-            now = await self._describe_quorum(None)
+            now = await self._cluster.admin.describe_quorum()
             replicas = (*now.current_voters, *now.observers)
             fetched = {replica.replica_id for replica in replicas if replica.log_end_offset >= offset}
             return fetched.issuperset(self._cluster.brokers)
@@ -78,15 +75,10 @@ class RemoteCatchUp:
         # No request shows what a broker has applied. But if it has fetched the records, it gets the
         # high watermark within a round trip to the controller, such as that of a forwarded request.
         if await _repeat(have_brokers_fetched):
-            await asyncio.gather(*map(self._describe_quorum, self._cluster.brokers), return_exceptions=True)
+            await asyncio.gather(
+                *map(self._cluster.admin.describe_quorum, self._cluster.brokers), return_exceptions=True
+            )
         self._applied_offset = offset
-
-    async def _describe_quorum(self, broker: int | None) -> Any:
-        response = await self._cluster.send_admin_request(broker, ApiKey.DESCRIBE_QUORUM, _QUORUM, None)
-        raise_for_error_code(response.error_code)
-        (quorum,) = response.topics[0].partitions
-        raise_for_error_code(quorum.error_code)
-        return quorum
 
     async def _unstable_partitions(self, topic: RemoteTopic) -> dict[tuple[str, int], int]:
         """Return the high watermark of each partition in which a transaction holds consumers back.
@@ -98,7 +90,9 @@ class RemoteCatchUp:
         for leader in sorted({partition.leader for partition in topic.partitions} & self._cluster.brokers.keys()):
             numbers = [partition.number for partition in topic.partitions if partition.leader == leader]
             ends, stable = [
-                await self._cluster.list_offsets(topic.name, leader, numbers, LATEST, ISOLATION_LEVELS[isolation])
+                await self._cluster.admin.list_offsets_at(
+                    leader, topic.name, numbers, LATEST, ISOLATION_LEVELS[isolation]
+                )
                 for isolation in ("read_uncommitted", "read_committed")
             ]
             unstable |= {(topic.name, number): end for number, end in ends.items() if stable[number] < end}

@@ -9,7 +9,6 @@ from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.overview import BrokerState, Overview
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
-from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.metadata.describe import TOPIC_SOURCE
 from minikafka.core.metadata.image_parts import TOPIC_RESOURCE
 from minikafka.core.wire.shapes import Shape, field_or_default
@@ -26,16 +25,12 @@ class QuorumState(NamedTuple):
 
 def read_quorum(reader: RemoteReader) -> QuorumState:
     """Ask the quorum for its state, because Metadata names a random broker as the controller."""
-    topic = {"topic_name": METADATA_PARTITION.topic, "partitions": [{"partition_index": 0}]}
     try:
-        response = reader.send_to_any_broker(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
+        quorum = reader.describe_quorum()
     except KafkaError as error:
         if error.code != ErrorCode.UNSUPPORTED_VERSION:
             raise
         return QuorumState(reader.overview([]).controller, (), -1)
-    raise_for_error_code(response.error_code)
-    (quorum,) = response.topics[0].partitions
-    raise_for_error_code(quorum.error_code)
     voters = sorted(int(voter.replica_id) for voter in quorum.current_voters)
     return QuorumState(int(quorum.leader_id), tuple(voters), int(quorum.high_watermark))
 

@@ -3,11 +3,12 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, cast
 
-from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
+from minikafka.cluster.client.admin_client import EARLIEST, LATEST
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
+from minikafka.cluster.remote.remote_group_source import OFFSETS_TOPIC, RemoteGroupSource
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, fetch_request, without_aborted
@@ -16,93 +17,34 @@ from minikafka.cluster.waits.conditions import LeaderState, ReplicaSet
 from minikafka.cluster.waits.group_view import Group, list_groups, read_group, read_groups_of_coordinator
 from minikafka.cluster.waits.log_progress import RecordFinder
 from minikafka.cluster.waits.log_source import LogChunk, ReadableRange
-from minikafka.core.base.errors import ConnectionLost, ErrorCode, KafkaError
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
-_EARLIEST = -2
-_LATEST = -1
-_READ_UNCOMMITTED = ISOLATION_LEVELS["read_uncommitted"]
 _READ_COMMITTED = ISOLATION_LEVELS["read_committed"]
 
 
-class RemoteReader:
+class RemoteReader(RemoteGroupSource):
     """The data source of `group_view.py` and `conditions.py`, with requests over TCP."""
 
     def __init__(self, cluster: RemoteCluster, client: RemoteClient, thread: LoopThread) -> None:
-        self._cluster = cluster
+        super().__init__(cluster, thread.run, skips_unavailable=True)
         self._client = client
-        self._run = thread.run
         self._leaders: dict[TopicPartition, int] = {}
 
     # --- groups ------------------------------------------------------------------------------
-
-    def send_request(self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None) -> Any:
-        """Return a broker's response, in the newest version that both sides support.
-
-        Args:
-            max_version: the newest version to use; None for any.
-        """
-        return self._run(self._cluster.request(broker_id, key, shape, max_version))
 
     def send_to_any_broker(self, key: ApiKey, shape: Shape) -> Any:
         """Return the response of a broker that is running."""
         self._run(self._cluster.describe_topics([]))  # brokers may have stopped or started
         return self._run(self._cluster.send_admin_request(None, key, shape, None))
 
-    def group_coordinator(self, group_id: str) -> int | None:
-        """Return the broker that coordinates a group; None if the cluster has no groups yet.
-
-        Raises:
-            KafkaError: COORDINATOR_NOT_AVAILABLE.
-        """
-        is_unused = self._offsets_topic().error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-        try:
-            return self.coordinator(group_id, is_transactional=False)
-        except KafkaError as error:
-            # Apache Kafka responds with this error while it creates the topic.
-            if is_unused and error.code == ErrorCode.COORDINATOR_NOT_AVAILABLE:
-                return None
-            raise
-
-    def _offsets_topic(self) -> RemoteTopic:
-        return self._run(self._cluster.describe_topics([OFFSETS_TOPIC]))[OFFSETS_TOPIC]
-
-    def coordinator(self, key: str, *, is_transactional: bool) -> int:
-        """Return the coordinator of a group or a transactional id."""
+    def describe_quorum(self) -> Any:
+        """Return the state of the metadata quorum."""
         self._run(self._cluster.describe_topics([]))  # brokers may have stopped or started
-        return self._run(self._cluster.admin.coordinator(key, is_transactional=is_transactional))
-
-    def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
-        """Return log start and high watermark of each partition; None without a leader."""
-        try:
-            known = self.topic(topic)
-        except KafkaError as error:
-            if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-                return ()
-            raise
-        starts = self._list_offsets(known, _EARLIEST)
-        ends = self._list_offsets(known, _LATEST)
-        return [
-            (starts[number], ends[number]) if number in starts and number in ends else None
-            for number in range(len(known.partitions))
-        ]
-
-    def _list_offsets(
-        self, topic: RemoteTopic, timestamp: int, isolation: int | None = _READ_UNCOMMITTED
-    ) -> dict[int, int]:
-        """Return offsets by partition, without those of leaders that are unavailable."""
-        offsets: dict[int, int] = {}
-        for leader in sorted({partition.leader for partition in topic.partitions}):
-            numbers = [partition.number for partition in topic.partitions if partition.leader == leader]
-            try:
-                offsets |= self._run(self._cluster.list_offsets(topic.name, leader, numbers, timestamp, isolation))
-            except (KafkaError, ConnectionLost) as error:
-                if not error.retriable:
-                    raise
-        return offsets
+        return self._run(self._cluster.admin.describe_quorum())
 
     def group(self, name: str, *, offsets: bool = True) -> Group:
         """Return a group."""
@@ -128,10 +70,6 @@ class RemoteReader:
 
     # --- topics ------------------------------------------------------------------------------
 
-    def topic(self, name: str) -> RemoteTopic:
-        """Return a topic; raise KafkaError if it does not exist."""
-        return self._run(self._cluster.describe_topic(name))
-
     def topic_names(self) -> set[str]:
         """Return the names of all topics."""
         return set(self._run(self._cluster.describe_topics()))
@@ -155,8 +93,8 @@ class RemoteReader:
     def readable_ranges(self, topic: str) -> list[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         known = self.topic(topic)
-        starts = self._list_offsets(known, _EARLIEST)
-        ends = self._list_offsets(known, _LATEST, _READ_COMMITTED)
+        starts = self._list_offsets(known, EARLIEST)
+        ends = self._list_offsets(known, LATEST, _READ_COMMITTED)
         ranges: list[ReadableRange | None] = [None] * len(known.partitions)
         for partition in known.partitions:
             number = partition.number
@@ -191,7 +129,7 @@ class RemoteReader:
         """Return the leader of a partition, or of each partition of the topic."""
         known = self.topic(topic)
         # A leader answers this request only after it has begun to lead.
-        served = self._list_offsets(known, _LATEST)
+        served = self._list_offsets(known, LATEST)
         states = [
             LeaderState(
                 state.number,
@@ -217,10 +155,10 @@ class RemoteReader:
     def _leader_states(self, topic: RemoteTopic) -> dict[int, ReplicaState]:
         """Return the offsets of the available leaders, by partition."""
         # In this order, the offsets are consistent even while a producer writes.
-        starts = self._list_offsets(topic, _EARLIEST)
-        stable = self._list_offsets(topic, _LATEST, _READ_COMMITTED)
-        watermarks = self._list_offsets(topic, _LATEST)
-        ends = self._list_offsets(topic, _LATEST, None)
+        starts = self._list_offsets(topic, EARLIEST)
+        stable = self._list_offsets(topic, LATEST, _READ_COMMITTED)
+        watermarks = self._list_offsets(topic, LATEST)
+        ends = self._list_offsets(topic, LATEST, None)
         return {
             number: ReplicaState(start, ends[number], watermarks[number], stable[number])
             for number, start in starts.items()

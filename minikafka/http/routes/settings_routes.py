@@ -8,7 +8,6 @@ from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_bro
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.internals import brokers_of, waits_of
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.config.values import format_config_value
 from minikafka.core.security.acl import PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -46,8 +45,7 @@ async def get_configs(call: ApiRequest) -> dict[str, Any]:
 async def change_configs(call: ApiRequest) -> dict[str, Any]:
     """Set or remove configs of a topic or a broker; return all of its configs."""
     admin, resource = _admin_and_config_resource(call)
-    changes = {name: None if value is None else format_config_value(value) for name, value in call.body.config.items()}
-    await admin.alter_configs(resource, changes)
+    await admin.alter_configs(resource, call.body.config)
     return await get_configs(call)
 
 

@@ -134,7 +134,9 @@ class ConsumerFetcher:
     async def _reset_to_earliest(
         self, leader: int, partition: TopicPartition, on_offset_reset: Callable[[TopicPartition], None]
     ) -> None:
-        earliest = await self._cluster.list_offsets(partition.topic, leader, [partition.partition], _EARLIEST, 0)
+        earliest = await self._cluster.admin.list_offsets_at(
+            leader, partition.topic, [partition.partition], _EARLIEST, 0
+        )
         if partition in self._positions:
             self._positions[partition] = earliest[partition.partition]
             on_offset_reset(partition)
