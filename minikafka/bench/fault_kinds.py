@@ -2,15 +2,18 @@
 
 import re
 from collections.abc import Collection
+from inspect import signature
 from typing import Any, NamedTuple, override
 
-from msgspec import structs
+from msgspec import NODEFAULT, defstruct, structs
 
 from minikafka.bench.experiment import ClusterPlan, FaultStep
+from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.core.base.words import format_list
 from minikafka.core.config.values import format_config_value
 from minikafka.faults import Endpoint, Fault, NetworkPartition, Reassign, SetLink, cluster_faults, named
 from minikafka.faults.effect import Effect, Quota
+from minikafka.faults.requests import is_given, rule_options
 
 UNDO = "undo"
 """The repair of a `ClusterCall`: it removes the rule or the quotas."""
@@ -27,41 +30,33 @@ class ClusterCall(Fault, frozen=True):
         return getattr(target, self.name)(**structs.asdict(self))
 
     def _with_arguments(self, text: str) -> str:
-        given = ", ".join(f"{name}={value}" for name, value in structs.asdict(self).items() if value is not None)
+        given = ", ".join(f"{name}={value}" for name, value in structs.asdict(self).items() if is_given(value))
         return f"{text} ({given})" if given else text
 
 
-class _RequestFault(ClusterCall, frozen=True, kw_only=True):
+class _RequestFault(ClusterCall, frozen=True):
     repair = UNDO
-    topic: str | None = None
-    partition: int | None = None
-    broker: int | None = None
-    client_id: str | None = None
-    group: str | None = None
-    times: int = 1
-
-
-class FailNext(_RequestFault, frozen=True):
-    """A rule that answers requests with an error."""
-
-    name = "fail_next"
-    api: str | int | None
-    error: str | int
 
     @override
     def describe(self, controllers: Collection[int] = ()) -> str:
-        return self._with_arguments("the brokers were set to refuse requests")
+        effect = "disturb requests" if getattr(self, "error", None) is None else "refuse requests"
+        return self._with_arguments(
+            f"the brokers were set to {'drop responses' if self.name == 'lose_response' else effect}"
+        )
 
 
-class LoseResponse(_RequestFault, frozen=True):
-    """A rule that drops the responses to requests."""
+def _derive_request_fault(name: str) -> Any:
+    """Return the class of a step that has the arguments of a method of `RequestFaults`."""
+    parameters = signature(getattr(RequestFaults, name)).parameters
+    fields = [
+        (each.name, each.annotation, NODEFAULT if each.name == "api" else parameters[each.name].default)
+        for each in rule_options()
+        if each.name in parameters
+    ]
+    return defstruct(name, fields, bases=(_RequestFault,), module=__name__, namespace={"name": name}, frozen=True)
 
-    name = "lose_response"
-    api: str | int | None
 
-    @override
-    def describe(self, controllers: Collection[int] = ()) -> str:
-        return self._with_arguments("the brokers were set to drop responses")
+REQUEST_FAULTS = {name: _derive_request_fault(name) for name in ("fail_next", "lose_response")}
 
 
 class SetQuotas(ClusterCall, frozen=True):
@@ -159,7 +154,7 @@ class _LinkByCommand(SetLink, frozen=True):
         pass
 
 
-CLUSTER_CALLS: tuple[type[Fault], ...] = (FailNext, LoseResponse, SetQuotas, AddBroker, AddVoter, RemoveVoter)
+CLUSTER_CALLS: tuple[type[Fault], ...] = (*REQUEST_FAULTS.values(), SetQuotas, AddBroker, AddVoter, RemoveVoter)
 _KINDS: list[type[Fault]] = [*cluster_faults(), Reassign, SetConfig, *CLUSTER_CALLS]
 FAULT_KINDS = {kind.name: kind for kind in _KINDS}
 CLIENT_FAULTS = ("crash", "stop", "restart", "pause", "resume")
@@ -212,20 +207,13 @@ def describe_fault(fault: Fault, dedicated_controllers: Collection[int]) -> str:
     'broker 1 was cut off from controller 4'
     """
 
-    def name_of(end: Endpoint) -> Endpoint:
-        return f"controller {end}" if end in dedicated_controllers else end
-
     def rank(side: tuple[Endpoint, ...]) -> tuple[object, ...]:
         return len(side), any(isinstance(end, int) for end in side), sorted(map(str, side))
 
     if isinstance(fault, NetworkPartition | SetLink):
         a, b = (fault.a, fault.b) if fault.oneway else sorted((fault.a, fault.b), key=rank)
-        return str(structs.replace(fault, a=tuple(map(name_of, a)), b=tuple(map(name_of, b))))
-    if (broker := getattr(fault, "broker", -1)) in dedicated_controllers:
-        if fault.effect().isolates:
-            return f"{name_of(broker)} was cut off from all other nodes"
-        return str(structs.replace(fault, broker=name_of(broker)))
-    return str(fault)
+        fault = structs.replace(fault, a=a, b=b)
+    return fault.describe(dedicated_controllers)
 
 
 def targets_client(step: FaultStep) -> bool:

@@ -31,7 +31,7 @@ COMMANDS_BY_JOB = {
     },
     _TESTS: {"check": "check", "matrix": "matrix", "bench": "bench"},
     "Work with a single broker and its files": {"broker": "cluster", "health": "cluster", "recover": "records"},
-    _FAULTS: {"faults": "control", "start": "control"},
+    _FAULTS: {"faults": "request_faults", "start": "control"},
 }  # fmt: skip
 """The module of each command, by its panel in the help. The module `faults` derives all other commands."""
 _MODULES = {name: module for commands in COMMANDS_BY_JOB.values() for name, module in commands.items()}

@@ -6,7 +6,7 @@ Each of them passes the faults that happen to the functions in its list `on_faul
 its arguments when it is created, so sockets and the simulator refuse the same ones.
 
 `fault.py` has the base class, and `effect.py` the terms in which a fault declares what it does.
-docs/maintainers/maintaining.md explains how to add one. Faults of single requests are `FaultRule`s.
+docs/maintainers/maintaining.md explains how to add one. `requests.py` declares the faults of single requests.
 """
 
 # Lists of faults, as in help texts, have the order in which the classes are defined.

@@ -1,5 +1,6 @@
 """The base class of all faults, and the checks of their arguments."""
 
+import re
 from collections.abc import Collection
 from typing import Any, ClassVar, get_args, override
 
@@ -60,10 +61,15 @@ class Fault(Struct, frozen=True):
     @classmethod
     def arguments(cls) -> list[tuple[structs.FieldInfo, str]]:
         """Return the fields that routes and commands offer: those in `Args`, with their lines."""
-        lines = (line.strip().partition(": ") for line in (cls.__doc__ or "").splitlines())
-        common = {"broker": "id of the broker.", "timeout": "maximum number of seconds to wait."}
-        texts = common | {name: text for name, _, text in lines}
-        return [(field, _capitalize(texts[field.name])) for field in structs.fields(cls) if field.name in texts]
+        texts = {"broker": "Id of the broker.", "timeout": "Maximum number of seconds to wait."}
+        texts |= argument_descriptions(cls)
+        return [(field, texts[field.name]) for field in structs.fields(cls) if field.name in texts]
+
+
+def argument_descriptions(cls: type) -> dict[str, str]:
+    """Return each entry in the `Args` of a class's docstring as a sentence."""
+    entries = re.findall(r"(?m)^ {4}(\w+): (.+(?:\n {8}.+)*)", cls.__doc__ or "")
+    return {name: " ".join((text[0].upper() + text[1:]).split()) for name, text in entries}
 
 
 def validate_and_lowercase_choice(fault: Fault, field: str, choices: Any) -> None:
@@ -87,7 +93,3 @@ def require_number_in_range(field: str, amount: Any, upper_limit: float | None =
         raise ValueError(f"{field} must not be negative: {amount}")
     if upper_limit is not None and amount >= upper_limit:
         raise ValueError(f"{field} must be less than {upper_limit}, not {amount}: use partition")
-
-
-def _capitalize(text: str) -> str:
-    return text[:1].upper() + text[1:]

@@ -161,7 +161,7 @@ class Isolate(BrokerFault, frozen=True):
 
     @override
     def describe(self, controllers: Collection[int] = ()) -> str:
-        return f"{self._name(controllers)} was cut off from all other brokers"
+        return f"{self._name(controllers)} was cut off from all other {'nodes' if self.broker in controllers else 'brokers'}"
 
 
 class ReplaceDisk(BrokerFault, frozen=True):

@@ -23,7 +23,7 @@ Where to find the code
 ----------------------
 
     the server                server.py, app.py, media.py, fields.py, openapi.py
-    routes and their types    route.py, routes/, structs.py, replica_structs.py
+    routes and their types    route.py, routes/, struct_parts.py, structs.py, replica_structs.py
     state                     coordinator_queries.py, duplicate_causes.py, metrics.py, rule_words.py
     records                   partition_reader.py, record_schemas.py, write_checks.py
     the event feed            feed.py, cluster_state.py, changes.py, history_events.py, rule_events.py,

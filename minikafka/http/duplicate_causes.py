@@ -3,13 +3,16 @@
 The route returns the result. `minikafka duplicates` computes the same one itself if a cluster has no HTTP API.
 """
 
+from __future__ import annotations
+
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 from operator import attrgetter
-from typing import Any
+from typing import Annotated
 
-lazy from minikafka.cluster.duplicates.duplicate import Duplicate
+from minikafka.http.struct_parts import Blob, Count, Fields, HeaderBody, Id, openapi_description
+lazy from minikafka.cluster.duplicates.duplicate import Duplicate, DuplicateReason
 lazy from minikafka.cluster.duplicates.finder import pair_duplicates
 lazy from minikafka.cluster.duplicates.repetition import Repetition
 lazy from minikafka.cluster.duplicates.write_index import WriteIndex
@@ -20,6 +23,48 @@ REASONS = ("unacknowledged", "slow-response", "sent-again", "unknown")
 """The reasons that have a cure come first."""
 _RECORDS_AT_ONCE = 2_000
 """The number of records in one step, which takes a few milliseconds."""
+
+
+class ComparedRecordBody(Fields):
+    """A stored record, with its partition."""
+
+    partition: Id
+    offset: Count
+    timestamp_ms: int
+    key: Blob | None
+    value: Blob | None
+    headers: list[HeaderBody]
+
+
+class DuplicateBody(Fields):
+    """A record that equals an earlier one."""
+
+    record: Annotated[ComparedRecordBody, openapi_description("The copy.")]
+    first: Annotated[ComparedRecordBody, openapi_description("The equal record that was written first.")]
+    client_id: Annotated[str | None, openapi_description("Of the copy's producer; null if it is unknown.")]
+    reason: DuplicateReason
+    cause: Annotated[str, openapi_description("The reason in words, with the cure if there is one.")]
+
+
+class DuplicateCauseBody(Fields):
+    """The duplicates that have the same cause."""
+
+    reason: DuplicateReason
+    cause: str
+    count: Annotated[Count, openapi_description("Number of these duplicates.")]
+    examples: Annotated[list[DuplicateBody], openapi_description(f"The first {EXAMPLES_MAX} of them.")]
+
+
+class DuplicatesBody(Fields):
+    """The duplicates among the committed records, also those behind an open transaction."""
+
+    topic: str
+    compared: Annotated[Count, openapi_description("Number of records that were compared.")]
+    keyless: Annotated[Count, openapi_description("Number of records that by=key has left out.")]
+    count: Annotated[Count, openapi_description("Number of duplicates on all pages.")]
+    causes: Annotated[list[DuplicateCauseBody], openapi_description("The duplicates of all pages, by cause.")]
+    duplicates: Annotated[list[DuplicateBody], openapi_description("Those on this page, by partition and offset.")]
+    next_skip: Annotated[Count | None, openapi_description("The `skip` of the next page; null after the last.")]
 
 
 class Comparison:
@@ -70,24 +115,26 @@ class Comparison:
                 self._by_cause.setdefault(repetition, []).append(duplicate)
             yield
 
-    def overview(self) -> dict[str, Any]:
-        """Return the fields of the route's response that do not depend on the page."""
+    def overview(self) -> DuplicatesBody:
+        """Return the route's response, without a page of duplicates."""
         groups = sorted(self._by_cause.values(), key=lambda group: (REASONS.index(group[0].reason), -len(group)))
-        return {
-            "topic": self._topic,
-            "compared": len(self._records),
-            "keyless": self._keyless,
-            "count": len(self.duplicates),
-            "causes": [
-                {
-                    "reason": group[0].reason,
-                    "cause": group[0].cause,
-                    "count": len(group),
-                    "examples": list(map(describe_duplicate, group[:EXAMPLES_MAX])),
-                }
+        return DuplicatesBody(
+            topic=self._topic,
+            compared=len(self._records),
+            keyless=self._keyless,
+            count=len(self.duplicates),
+            causes=[
+                DuplicateCauseBody(
+                    reason=group[0].reason,
+                    cause=group[0].cause,
+                    count=len(group),
+                    examples=list(map(describe_duplicate, group[:EXAMPLES_MAX])),
+                )
                 for group in groups
             ],
-        }
+            duplicates=[],
+            next_skip=None,
+        )
 
 
 def _in_chunks[T](items: Iterator[T]) -> Iterator[list[T]]:
@@ -95,17 +142,23 @@ def _in_chunks[T](items: Iterator[T]) -> Iterator[list[T]]:
         yield chunk
 
 
-def describe_duplicate(duplicate: Duplicate) -> dict[str, Any]:
+def describe_duplicate(duplicate: Duplicate) -> DuplicateBody:
     """Return a duplicate as in responses."""
-    return {
-        "record": _describe_record(duplicate.record),
-        "first": _describe_record(duplicate.first),
-        "client_id": duplicate.client_id,
-        "reason": duplicate.reason,
-        "cause": duplicate.cause,
-    }
+    return DuplicateBody(
+        record=_describe_record(duplicate.record),
+        first=_describe_record(duplicate.first),
+        client_id=duplicate.client_id,
+        reason=duplicate.reason,
+        cause=duplicate.cause,
+    )
 
 
-def _describe_record(record: Record) -> dict[str, Any]:
-    fields = {name: getattr(record, name) for name in ("partition", "offset", "timestamp_ms", "key", "value")}
-    return {**fields, "headers": [{"key": key, "value": value} for key, value in record.headers]}
+def _describe_record(record: Record) -> ComparedRecordBody:
+    headers = [HeaderBody(key, _blob(value)) for key, value in record.headers]
+    return ComparedRecordBody(
+        record.partition, record.offset, record.timestamp_ms, _blob(record.key), _blob(record.value), headers
+    )
+
+
+def _blob(data: bytes | None) -> Blob | None:
+    return None if data is None else Blob(data)

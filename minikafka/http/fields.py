@@ -5,9 +5,7 @@ types from msgspec, so the description and the validation cannot differ.
 """
 
 import re
-from base64 import b64decode
 from collections.abc import Iterator
-from contextlib import suppress
 from reprlib import Repr
 from types import UnionType
 from typing import Annotated, Any, Union, get_args, get_origin
@@ -16,18 +14,13 @@ import msgspec
 from msgspec import inspect, structs
 
 from minikafka.broker.net.http.errors import bad_request
+from minikafka.http.struct_parts import decode_blob
 
 _DIGITS = re.compile(r"-?[0-9]{1,19}")
 _DECIMAL = re.compile(r"-?[0-9]{1,19}(\.[0-9]{1,19})?(e[-+]?[0-9]{1,2})?")
 _EXPECTED = re.compile(r"Expected (.*?)(?:, got \w+)?")
 _PATH = " - at `"
 """The text with which msgspec begins the path of an error inside a value."""
-
-
-class Blob(bytes):
-    """Bytes. In JSON they are a string if they are UTF-8, otherwise `{"base64": ...}`."""
-
-    __slots__ = ()
 
 
 def validate_value(value: object, expected_type: Any, where: str) -> Any:
@@ -37,7 +30,7 @@ def validate_value(value: object, expected_type: Any, where: str) -> Any:
         HttpError: 400. Its message has the path of the invalid field, which begins with `where`.
     """
     try:
-        return msgspec.convert(value, expected_type, dec_hook=_decode_blob)
+        return msgspec.convert(value, expected_type, dec_hook=decode_blob)
     except msgspec.ValidationError as error:
         problem, is_inside, _ = str(error).partition(_PATH)
     if is_inside:
@@ -66,20 +59,6 @@ def parse_url_parameter(text: str, expected_type: Any, where: str) -> Any:
         case inspect.LiteralType(values) if word in values:
             value = word
     return validate_value(value, expected_type, where)
-
-
-def _decode_blob(expected_type: type, value: object) -> Blob:
-    if expected_type is not Blob:
-        raise NotImplementedError(f"the HTTP API cannot read a {expected_type.__name__}")
-    match value:
-        case bytes():
-            return Blob(value)
-        case str():
-            return Blob(value.encode())
-        case {"base64": str(text), **others} if not others:
-            with suppress(ValueError):
-                return Blob(b64decode(text, validate=True))
-    raise ValueError('Expected a string, null or {"base64": "..."}')
 
 
 def _child_values(value: object, expected_type: Any) -> Iterator[tuple[str, object, Any]]:

@@ -2,14 +2,14 @@
 
 import asyncio
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from typing import Any
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.forwarding import is_background_observer
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.lag import sum_lags
-from minikafka.http.coordinator_queries import sample_groups
+from minikafka.http.coordinator_queries import GroupBody, sample_groups
 
 SAMPLE_SECONDS = 2.0
 PAUSE_RATIO = 50
@@ -36,7 +36,7 @@ class LagHistory:
         """Take no more samples; may be called again."""
         await cancel_and_wait(self._task)
 
-    def add_samples(self, time_ms: int, groups: Iterable[Mapping[str, Any]]) -> None:
+    def add_samples(self, time_ms: int, groups: Iterable[GroupBody]) -> None:
         """Add a sample for each group whose lag is known in all partitions."""
         for name, samples in list(self._samples.items()):
             while samples and not time_ms - KEPT_MS <= samples[0][0] <= time_ms:
@@ -44,12 +44,12 @@ class LagHistory:
             if not samples:
                 del self._samples[name]
         for group in groups:
-            name = group["group_id"]
-            lags = [offset["lag"] for offset in group["offsets"]]
+            name = group.group_id
+            lags = [offset.lag for offset in group.offsets]
             has_room = name in self._samples or len(self._samples) < GROUPS_MAX
             if lags and None not in lags and has_room:
                 samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))
-                samples.append((time_ms, sum_lags(lags)))
+                samples.append((time_ms, sum_lags(list(filter(None, lags)))))
 
     def samples_by_group(self) -> list[dict[str, Any]]:
         """Return the samples of each group."""
@@ -60,7 +60,7 @@ class LagHistory:
         loop = asyncio.get_running_loop()
         while True:
             began = loop.time()
-            groups = (await sample_groups(cluster)).entries
+            groups = (await sample_groups(cluster)).groups
             self.add_samples(cluster.overview(with_topics=False).timestamp_ms, groups)
             pause = max(SAMPLE_SECONDS, PAUSE_RATIO * (loop.time() - began))
             await asyncio.sleep(min(pause, PAUSE_SECONDS_MAX))

@@ -4,16 +4,17 @@ Any invalid body raises `HttpError` and nothing else, for example one that is ne
 or has a number of a million digits.
 """
 
-import base64
 import codecs
 import json
 from typing import Any, Literal
 
 import msgspec
+from msgspec import structs
 
 from minikafka.broker.net.http.errors import HttpError, bad_request
 from minikafka.broker.net.http.guard import negotiate_media_type
 from minikafka.core.base.errors import ErrorCode
+from minikafka.http.struct_parts import encode_bytes_for_json
 
 type Media = Literal["json", "msgpack"]
 
@@ -75,18 +76,12 @@ def decode(body: bytes, media: Media) -> Any:
 
 
 def encode(value: object, media: Media) -> bytes:
-    """Return the body of a response; bytes have the form of `fields.Blob`."""
+    """Return the body of a response; bytes have the form of a `Blob`."""
     if media == "msgpack":
-        return msgspec.msgpack.encode(value)
-    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), default=encode_bytes_for_json)
+        return msgspec.msgpack.encode(value, enc_hook=bytes)  # for a `Blob`
+    text = json.dumps(value, ensure_ascii=False, separators=(",", ":"), default=_encode_for_json)
     return text.encode("utf-8") + b"\n"
 
 
-def encode_bytes_for_json(value: object) -> object:
-    """Return bytes as JSON: a string if they are UTF-8, otherwise {"base64": ...}."""
-    if not isinstance(value, bytes):
-        raise TypeError(f"JSON cannot represent {type(value).__name__}")
-    try:
-        return value.decode("utf-8")
-    except UnicodeDecodeError:
-        return {"base64": base64.b64encode(value).decode("ascii")}
+def _encode_for_json(value: object) -> object:
+    return structs.asdict(value) if isinstance(value, msgspec.Struct) else encode_bytes_for_json(value)

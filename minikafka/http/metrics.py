@@ -4,10 +4,10 @@
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
 
 from minikafka.cluster.overview import Overview
 from minikafka.cluster.views.partition_state import PartitionState
+from minikafka.http.coordinator_queries import GroupBody
 lazy from minikafka.core.quotas.quota_manager import ClientRate
 
 METRICS: Mapping[str, str] = {
@@ -51,7 +51,7 @@ class Metrics:
     """
 
     def __init__(
-        self, state: Overview, groups: Sequence[Mapping[str, Any]], response_counts: Mapping[tuple[str, int], int]
+        self, state: Overview, groups: Sequence[GroupBody], response_counts: Mapping[tuple[str, int], int]
     ) -> None:
         self._lines: dict[str, list[str]] = {name: [] for name in METRICS}
         self._add_labeled_sample("controller", {}, _broker_id_or_minus_one(state.controller))
@@ -106,12 +106,12 @@ class Metrics:
                 del lines[:_LINES_AT_ONCE]
                 yield part.encode()
 
-    def _add_group(self, group: Mapping[str, Any]) -> None:
-        for offset in group["offsets"]:
-            labels = {"group": group["group_id"], "topic": offset["topic"], "partition": offset["partition"]}
-            self._add_labeled_sample("group_committed_offset", labels, offset["committed_offset"])
-            if offset["lag"] is not None:
-                self._add_labeled_sample("group_lag", labels, offset["lag"])
+    def _add_group(self, group: GroupBody) -> None:
+        for offset in group.offsets:
+            labels = {"group": group.group_id, "topic": offset.topic, "partition": offset.partition}
+            self._add_labeled_sample("group_committed_offset", labels, offset.committed_offset)
+            if offset.lag is not None:
+                self._add_labeled_sample("group_lag", labels, offset.lag)
 
     def _add_labeled_sample(self, name: str, labels: Mapping[str, object], value: int) -> None:
         self._append_sample_line(name, _format_labels(labels), value)

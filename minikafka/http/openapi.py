@@ -6,9 +6,9 @@ from typing import Any
 
 import msgspec
 
-from minikafka.http.fields import Blob
 from minikafka.http.media import CONTENT_TYPES
 from minikafka.http.route import Route
+from minikafka.http.struct_parts import Blob
 from minikafka.http.structs import ErrorBody
 from minikafka.version import __version__
 

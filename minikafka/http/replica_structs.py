@@ -5,7 +5,7 @@ from typing import Annotated, Literal, TypeAlias
 from msgspec import Meta
 
 from minikafka.core.base.event_reasons import TruncationReason
-from minikafka.http.structs import Count, Fields, Id, Int32, Int64, RecordBody, openapi_description
+from minikafka.http.struct_parts import Count, Fields, Id, Int32, Int64, RecordBody, openapi_description
 
 DETAIL_OFFSETS_MAX = 100
 

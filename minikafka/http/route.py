@@ -25,7 +25,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.http.feed import EventFeed
 from minikafka.http.fields import parse_url_parameter
 from minikafka.http.lag_history import LagHistory
-from minikafka.http.structs import Fields, Id, Positive, openapi_description
+from minikafka.http.struct_parts import Fields, Id, Positive, openapi_description
 lazy from minikafka.cluster.tracing.search import Progress
 lazy from minikafka.http.record_schemas import RecordSchemas
 

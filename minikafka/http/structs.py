@@ -1,43 +1,35 @@
-"""Types of all bodies and parameters; fields have Kafka's names if Kafka has them.
+"""The bodies and parameters that only the server reads; fields have Kafka's names if Kafka has them.
 
-A handler gets the body of a request as one of these types. It returns plain values that fit the
-type of its response. The OpenAPI document has the names of the classes without the suffix `Body`.
+A handler gets the body of a request as one of these types. A response that a command decodes is
+declared beside its handler, in a module that imports the cluster lazily. The OpenAPI document has the names of the classes without the suffix `Body`.
 """
 
 from typing import Annotated, Literal, TypeAlias
 
-from msgspec import Meta, Struct, defstruct, field
-from msgspec.structs import fields
+from msgspec import Meta, field
 
-from minikafka.http.fields import Blob
-
-RECORDS_MAX = 100_000
-HEADERS_MAX = 1_000
-PARTITIONS_MAX = 1_000
-BROKERS_MAX = 1_000
-RANGES_MAX = 100_000
-WAIT_MS_MAX = 60_000
-FETCH_BYTES_MAX = 16 << 20
-
-Int16: TypeAlias = Annotated[int, Meta(ge=-1, le=2**15 - 1)]
-Int32: TypeAlias = Annotated[int, Meta(ge=-1, le=2**31 - 1)]
-Int64: TypeAlias = Annotated[int, Meta(ge=-1, le=2**63 - 1)]
-Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**63 - 1)]
-Lag: TypeAlias = Annotated[int, Meta(le=2**63 - 1)]
-Id: TypeAlias = Annotated[int, Meta(ge=0, le=2**31 - 1)]
-Positive: TypeAlias = Annotated[int, Meta(ge=1, le=2**31 - 1)]
-WaitMs: TypeAlias = Annotated[int, Meta(ge=0, le=WAIT_MS_MAX)]
-Name: TypeAlias = Annotated[str, Meta(max_length=1_000)]
-Text: TypeAlias = Annotated[str, Meta(max_length=100_000)]
-
-
-def openapi_description(text: str) -> Meta:
-    """Return the description of a field in the OpenAPI document."""
-    return Meta(description=text)
-
-
-class Fields(Struct, forbid_unknown_fields=True):
-    """An object that rejects unknown fields, which are probably typos."""
+from minikafka.http.struct_parts import (
+    BROKERS_MAX,
+    FETCH_BYTES_MAX,
+    HEADERS_MAX,
+    PARTITIONS_MAX,
+    RANGES_MAX,
+    RECORDS_MAX,
+    Blob,
+    Count,
+    Fields,
+    HeaderBody,
+    Id,
+    Int16,
+    Int32,
+    Int64,
+    Lag,
+    Name,
+    Positive,
+    RecordBody,
+    WaitMs,
+    openapi_description,
+)
 
 
 class ErrorDetail(Fields):
@@ -52,179 +44,6 @@ class ErrorBody(Fields):
     """The response to a request that failed."""
 
     error: ErrorDetail
-
-
-# --- state -------------------------------------------------------------------------------
-
-
-class ClusterBody(Fields):
-    """The controller, the brokers and counts."""
-
-    cluster_id: str
-    bootstrap_servers: Annotated[str, openapi_description("Addresses for Kafka clients.")]
-    schema_registry_url: Annotated[str | None, openapi_description("Null if the cluster has no registry.")]
-    controller: Annotated[Id | None, openapi_description("Id of the controller; null if there is none.")]
-    controllers: Annotated[list[BrokerBody], openapi_description("The dedicated controllers.")]
-    quorum_problem: Annotated[str | None, openapi_description("The votes that the metadata quorum lacks, and the fix.")]
-    topics_problem: Annotated[str | None, openapi_description("Why the metadata is unknown; null if it is known.")]
-    metadata_offset: Annotated[Int64, openapi_description("Of the newest applied metadata record, or -1.")]
-    brokers: Annotated[list[Id], openapi_description("Ids of all brokers.")]
-    brokers_up: Annotated[list[Id], openapi_description("Ids of the brokers that are up.")]
-    topics: Annotated[Count | None, openapi_description("All counts are null while the metadata is unknown.")]
-    partitions: Count | None
-    leaderless_partitions: Count | None
-    under_replicated_partitions: Annotated[Count | None, openapi_description("With a replica that is not in sync.")]
-
-
-class BrokerBody(Fields):
-    """A broker."""
-
-    id: Id
-    state: Literal["up", "paused", "down"]
-    halt_reason: Annotated[str | None, openapi_description("Why it has halted by itself, and the fix; usually null.")]
-    fenced: Annotated[bool | None, openapi_description("By the controller; null if unregistered or unknown.")]
-    controller: bool
-    host: str | None
-    port: Annotated[int, Meta(ge=0, le=65_535)] | None
-    rack: str | None
-    leads: Annotated[Count | None, openapi_description("Number of partitions that it leads; null if unknown.")]
-
-
-class BrokersBody(Fields):
-    """All brokers."""
-
-    brokers: list[BrokerBody]
-
-
-class TopicLineBody(Fields):
-    """A topic without its partitions."""
-
-    name: str
-    topic_id: str
-    internal: Annotated[bool, openapi_description("Whether it is one of Kafka's internal topics.")]
-    partitions: Count
-    replication_factor: Count
-
-
-class TopicsBody(Fields):
-    """A list of topics."""
-
-    topics: list[TopicLineBody]
-
-
-class TopicsQuery(Fields):
-    """Selects topics."""
-
-    internal: Annotated[bool, openapi_description("Include Kafka's internal topics.")] = False
-
-
-class ReplicaBody(Fields):
-    """The log of a replica."""
-
-    broker: Id
-    log_start_offset: Count
-    log_end_offset: Annotated[Count, openapi_description("Offset after the last record.")]
-    high_watermark: Annotated[Count, openapi_description("As this replica knows it.")]
-    last_stable_offset: Count
-    log_bytes: Count
-
-
-class PartitionBody(Fields):
-    """A partition."""
-
-    partition: Id
-    leader: Annotated[Id | None, openapi_description("Null if there is none.")]
-    leader_epoch: Int32
-    partition_epoch: Annotated[Int32, openapi_description("Number of changes of leader and ISR.")]
-    replicas: Annotated[list[Id], openapi_description("The first is the preferred leader.")]
-    isr: Annotated[list[Id], openapi_description("The in-sync replicas.")]
-    elr: Annotated[list[Id], openapi_description("The eligible leader replicas (KIP-966).")]
-    logs: Annotated[list[ReplicaBody], openapi_description("Logs of the replicas that are up.")]
-
-
-class TopicBody(Fields):
-    """A topic with its partitions."""
-
-    name: str
-    topic_id: str
-    internal: bool
-    config: Annotated[dict[str, str], openapi_description("Configs that were set for this topic.")]
-    partitions: list[PartitionBody]
-
-
-class AssignedBody(Fields):
-    """Some partitions of a topic."""
-
-    topic: str
-    partitions: list[Id]
-
-
-class GroupMemberBody(Fields):
-    """A member of a group."""
-
-    member_id: str
-    instance_id: Annotated[str | None, openapi_description("group.instance.id of a static member, or null.")]
-    client_id: str
-    client_host: str
-    assignment: Annotated[list[AssignedBody], openapi_description("Partitions that the member reads.")]
-
-
-class GroupOffsetBody(Fields):
-    """A committed offset."""
-
-    topic: str
-    partition: Id
-    committed_offset: Count
-    metadata: str | None
-    high_watermark: Annotated[Count | None, openapi_description("Null if the partition has no leader.")]
-    lag: Annotated[Lag | None, openapi_description("High watermark minus committed offset; it can be negative.")]
-
-
-class GroupBody(Fields):
-    """A group."""
-
-    group_id: str
-    type: Annotated[str, openapi_description("classic, consumer, share or streams.")]
-    protocol_type: str
-    state: str
-    coordinator: Id
-    members: list[GroupMemberBody]
-    offsets: list[GroupOffsetBody]
-
-
-_Unanswered: TypeAlias = Annotated[
-    list[Id], openapi_description("Coordinators that are down or did not answer; their entries are missing.")
-]
-_Problem: TypeAlias = Annotated[str | None, openapi_description("Why entries may be missing; null if none are.")]
-
-
-class GroupsBody(Fields):
-    """All groups."""
-
-    groups: list[GroupBody]
-    unanswered: _Unanswered
-    problem: _Problem
-
-
-class TransactionBody(Fields):
-    """A transactional id at its coordinator."""
-
-    transactional_id: str
-    state: Annotated[str, openapi_description("For example Ongoing, PrepareCommit or CompleteAbort.")]
-    coordinator: Id
-    producer_id: Count
-    producer_epoch: Int16
-    timeout_ms: Int32
-    start_time_ms: Annotated[Int64 | None, openapi_description("Null if no transaction has started.")]
-    partitions: Annotated[list[AssignedBody], openapi_description("Partitions in the transaction.")]
-
-
-class TransactionsBody(Fields):
-    """All transactional ids."""
-
-    transactions: list[TransactionBody]
-    unanswered: _Unanswered
-    problem: _Problem
 
 
 class EventsQuery(Fields):
@@ -282,53 +101,7 @@ class SnapshotBody(Fields):
     id: Annotated[Positive, openapi_description("Restores the state later.")]
 
 
-# --- faults and requests -------------------------------------------------------------------
-
-_DelayMs: TypeAlias = Annotated[int, Meta(ge=1, le=3_600_000)]
-_Percent: TypeAlias = Annotated[int, Meta(ge=1, le=100)]
-
-
-class NewFaultBody(Fields):
-    """A rule for requests of clients."""
-
-    api: Annotated[Text | None, openapi_description("For example Produce. Null matches every API.")] = None
-    error: Annotated[Text | None, openapi_description("Name or number of the error in the response.")] = None
-    drop: Annotated[bool, openapi_description("Close the connection instead of responding.")] = False
-    delay_ms: Annotated[_DelayMs | None, openapi_description("Wait.")] = None
-    hold: Annotated[bool, openapi_description("Wait until the fault is removed.")] = False
-    throttle_ms: Annotated[_DelayMs | None, openapi_description("Throttle the client for this time.")] = None
-    after: Annotated[bool, openapi_description("Let the request take effect first.")] = False
-    topic: Text | None = None
-    partition: Id | None = None
-    broker: Annotated[Id | None, openapi_description("Id of the broker that gets the request.")] = None
-    group: Text | None = None
-    client_id: Text | None = None
-    transactional_id: Text | None = None
-    times: Annotated[
-        Positive | None, openapi_description("Number of requests that fail; null is no limit, or 1 with nth.")
-    ] = None
-    nth: Annotated[Positive | None, openapi_description("The first matching request that fails.")] = None
-    chance_percent: Annotated[_Percent | None, openapi_description("For each matching request.")] = None
-
-
-FaultBody = defstruct(
-    "FaultBody",
-    [
-        ("id", Count),
-        ("fired", Annotated[Count, openapi_description("Number of requests that it has changed.")]),
-        *((rule_field.name, rule_field.type) for rule_field in fields(NewFaultBody)),
-        ("selection", Annotated[str, openapi_description("The requests that it applies to, in words.")]),
-        ("effect", Annotated[str, openapi_description("What happens to them, in words.")]),
-    ],
-    bases=(Fields,),
-)
-
-
-class FaultsBody(Fields):
-    """The rules that can still fire, and in `spent` up to ten that have reached their limit."""
-
-    faults: list[FaultBody]  # type: ignore[valid-type]
-    spent: list[FaultBody]  # type: ignore[valid-type]
+# --- requests ------------------------------------------------------------------------------
 
 
 class RecordedPartitionBody(Fields):
@@ -382,13 +155,6 @@ class RequestsQuery(Fields):
 # --- records -----------------------------------------------------------------------------
 
 
-class HeaderBody(Fields):
-    """A header of a record."""
-
-    key: Text
-    value: Blob | None = None
-
-
 class NewRecordBody(Fields):
     """A record to append."""
 
@@ -431,27 +197,6 @@ class AppendedBody(Fields):
     base_offset: Annotated[Int64, openapi_description("Offset of the first record; -1 with acks 0.")]
     log_append_time_ms: Annotated[Int64, openapi_description("-1 unless the topic has LogAppendTime.")]
     log_start_offset: Int64
-
-
-class DecodedBody(Fields):
-    """A key or a value that names a registered schema."""
-
-    schema_id: Id
-    type: Annotated[str, openapi_description("AVRO, PROTOBUF or JSON.")]
-    json: Annotated[str | None, openapi_description("The data as a JSON text, unless it has an error.")] = None
-    error: str | None = None
-
-
-class RecordBody(Fields):
-    """A stored record."""
-
-    offset: Count
-    timestamp_ms: Int64
-    key: Blob | None
-    value: Blob | None
-    headers: list[HeaderBody]
-    decoded_key: Annotated[DecodedBody | None, openapi_description("Only with decode=true.")] = None
-    decoded_value: Annotated[DecodedBody | None, openapi_description("Only with decode=true.")] = None
 
 
 class FetchedBody(Fields):

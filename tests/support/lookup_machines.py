@@ -24,6 +24,7 @@ from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.core.base.errors import ConnectionLost
+from minikafka.http.routes.views import ClusterAddressesBody
 from minikafka.system import is_alive
 from tests.house.tree import ROOT
 from tests.support.lookup_model import FOLDERS, NEIGHBOUR, SHOP, WORKTREE, Outcome
@@ -149,7 +150,7 @@ class MachineWithoutProcesses(Machine):
         def describe_cluster():
             if (cluster := self.listener("http", url)) is None:
                 raise ClusterUnreachable(command, "nothing listens there")
-            return {"cluster_id": cluster.name, "bootstrap_servers": self.brokers(cluster)}
+            return ClusterAddressesBody(cluster.name, self.brokers(cluster), None)
 
         return SimpleNamespace(describe_cluster=describe_cluster, close=lambda: None)
 
@@ -166,7 +167,7 @@ class MachineWithoutProcesses(Machine):
                     target.ConnectionOptions(None, None, 1).run_with_clients("topics", note_name, effect=effect)
                 else:
                     with closing(cluster_lookup.find_cluster_http_api("crash", None, 1, effect=effect)) as api:
-                        names.append(api.describe_cluster()["cluster_id"])
+                        names.append(api.describe_cluster().cluster_id)
             except CommandFailed as error:
                 return self.outcome(None, str(error))
         return Outcome(next(cluster for cluster in running if cluster.name in names))

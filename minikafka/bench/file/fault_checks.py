@@ -11,6 +11,7 @@ from minikafka.bench.fault_kinds import (
     BROKER_ARGUMENTS,
     CLIENT_FAULTS,
     FAULT_KINDS,
+    REQUEST_FAULTS,
     ROLES,
     SIDES,
     ClusterCall,
@@ -116,7 +117,7 @@ class _FaultChecker:
             raise BadValue((*path, "do"), f"there is no fault {step.do!r}{hint}")
         step.do = to_snake_case(step.do)
         step.arguments = self._parse_arguments(step, path)
-        if step.do in ("fail_next", "lose_response"):
+        if step.do in REQUEST_FAULTS:
             self._check_request_fault(step, path)
         if step.do == "set_config":
             check_config_change(self._experiment, step.arguments, path)
@@ -186,9 +187,10 @@ class _FaultChecker:
 
     def _check_request_fault(self, step: FaultStep, path: KeyPath) -> None:
         given = step.arguments
-        parts: dict[str, Any] = {name: given.get(name) for name in ("topic", "partition", "group")}
+        implied = {"drop": True, "after": True} if step.do == "lose_response" else {}
+        arguments: dict[str, Any] = {**given, **implied, "broker": None}  # only the run knows the broker of a role
         with attribute_errors_to((*path, "do")):
-            rule = FaultRule(given["api"], error=given.get("error", 1), times=given.get("times", 1), **parts)
+            rule = FaultRule(**arguments)
         if "client_id" not in given and rule.key in _OBSERVING_APIS:
             message = 'the run itself sends such requests: add a line client_id = "…"'
             raise BadValue((*path, "api"), message)

@@ -156,7 +156,7 @@ def parse_experiment(data: Mapping[str, Any]) -> Experiment:
         experiment.consumers.append(_parse_struct(ConsumerPlan, entry, path))
     for path, entry in _array_of_tables(data, "faults"):
         own = {key: entry[key] for key in entry if to_snake_case(key) in FaultStep.__struct_fields__}
-        if to_snake_case(entry.get("do")) == "drop_idle":
+        if to_snake_case(entry.get("do")) == "drop_idle" or isinstance(entry.get("after"), bool):
             own.pop("after", None)  # its method has an argument of this name
         step = _parse_struct(FaultStep, own, path, hidden_keys=("arguments",))
         step.arguments = {key: value for key, value in entry.items() if key not in own}

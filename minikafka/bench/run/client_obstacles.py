@@ -4,7 +4,12 @@ import math
 from collections.abc import Iterator
 from itertools import accumulate
 
-from minikafka.bench.clients.client_configs import client_setting_value, fetch_wait_setting
+from minikafka.bench.clients.client_configs import (
+    client_setting_value,
+    fetch_wait_setting,
+    is_transactional,
+    transactional_id_of,
+)
 from minikafka.bench.clients.events import PROCESSING, QUEUEING
 from minikafka.bench.experiment import ConsumerPlan, Experiment, ProducerPlan
 from minikafka.bench.results import Stall
@@ -104,9 +109,8 @@ def faults_of_requests(client: LoadClient, partition: TopicPartition, history: F
     """Yield the times just after `fail_next` or `lose_response` hit a request that a client may have sent."""
     plan = client.plan
     for each in history.faults:
-        if not each.hits_s:
+        if not each.hits_s or not ((rule := each.rule.rule).error or rule.drop):
             continue
-        rule = each.rule.rule
         writes = isinstance(plan, ProducerPlan) or getattr(plan, "writes_to", None)
         is_own_api = rule.key in _OF_ALL_CLIENTS or (
             writes if rule.key in _OF_WRITERS else isinstance(plan, ConsumerPlan)
@@ -114,7 +118,10 @@ def faults_of_requests(client: LoadClient, partition: TopicPartition, history: F
         is_own_topic = rule.topic in (None, getattr(plan, "writes_to", None) or plan.topic, plan.topic)
         is_own_group = rule.group in (None, getattr(plan, "group", None))
         is_own_target = rule.client_id in (None, client.name) and rule.partition in (None, partition.partition)
-        if is_own_api and is_own_topic and is_own_group and is_own_target:
+        is_own_id = rule.transactional_id is None or (
+            is_transactional(plan) and rule.transactional_id == transactional_id_of(plan, client.name)
+        )
+        if is_own_api and is_own_topic and is_own_group and is_own_target and is_own_id:
             state = state_of("repeating", client=client.name, fault=each.text)
             yield from (lasting(state, at_s - _TICK_S, at_s + _RETRY_S, Rank.INJECTED) for at_s in each.hits_s)
 

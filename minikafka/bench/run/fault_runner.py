@@ -153,7 +153,7 @@ class FaultRunner:
             if getattr(injection.rule, "fired", 0) > self._hit_counts[injection]:
                 self._hit_counts[injection] = injection.rule.fired
                 injection.hits_s.append(now_s)
-                if injection.rule.exhausted:
+                if injection.rule.exhausted and not injection.rule.rule.hold:  # only the repair releases a request
                     injection.span.ended_s = now_s
                     self._active.remove(injection)
                     self._update_faulty_brokers()

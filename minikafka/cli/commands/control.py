@@ -2,8 +2,6 @@
 
 from typing import Any
 
-import click
-
 from minikafka.cli.arguments.declaring import Group, argument, option
 from minikafka.cli.arguments.numbers import Number
 from minikafka.cli.commands.shared import HTTP_SECONDS, command_config_option, http_option, http_options, timeout_option
@@ -131,62 +129,3 @@ def show_live_dashboard(**options: Any) -> int:
 def start_broker(broker: int, url: str | None, timeout_s: float) -> int:
     """Make sure that a broker runs, whether it is down, paused or already up."""
     return running_cluster.start_broker(broker, url, timeout_s)
-
-
-@commands.group("faults", invoke_without_command=True)
-@click.pass_context
-def faults(context: click.Context) -> int:
-    """Add, list and clear faults in client requests.
-
-    Without a command, this lists the active request faults.
-    """
-    if context.invoked_subcommand is not None:
-        return 0
-    # `context.invoke` would not read MINIKAFKA_HTTP.
-    with list_faults.make_context("list", [], parent=context) as list_context:
-        return int(list_faults.invoke(list_context))
-
-
-@faults.command("list")
-@http_options
-def list_faults(url: str | None, timeout_s: float) -> int:
-    """List the active request faults, and how many requests each has affected."""
-    return running_cluster.run_faults_command("list", url, timeout_s)
-
-
-@faults.command("clear")
-@http_options
-def clear_faults(url: str | None, timeout_s: float) -> int:
-    """Remove all request faults."""
-    return running_cluster.run_faults_command("clear", url, timeout_s)
-
-
-@faults.command("add")
-@argument("api", help="The Kafka API to affect, such as Produce.")
-@option("--error", metavar="NAME", help="Respond with this error, for example NOT_LEADER_OR_FOLLOWER.")
-@option("--drop", is_flag=True, help="Close the connection instead of responding.")
-@option("--delay-ms", type=Number(int, 1), metavar="MS", help="Delay the request by MS milliseconds.")
-@option("--hold", is_flag=True, help="Delay the request until the fault is removed.")
-@option("--throttle-ms", type=Number(int, 1), metavar="MS", help="Throttle the client for MS milliseconds.")
-@option(
-    "--after",
-    is_flag=True,
-    help="Let the broker carry out the request first, and apply the fault only to its response.",
-)
-@option("--topic", help="Apply the fault only to requests for this topic.")
-@option("--partition", type=Number(int, 0), help="Apply the fault only to requests for this partition.")
-@option("--broker", type=Number(int, 0), help="Apply the fault only to requests to this broker.")
-@option("--group", help="Apply the fault only to requests for this group.")
-@option("--client-id", help="Affect only clients with this client.id.")
-@option("--times", type=Number(int, 1), help="Number of requests to affect. Default: no limit, or 1 with --nth.")
-@option("--nth", type=Number(int, 1), metavar="N", help="Start with the Nth matching request, counting from 1.")
-@option(
-    "--chance-percent",
-    type=Number(int, 1, 100),
-    metavar="PERCENT",
-    help="Percentage of requests to affect. Default: 100.",
-)
-@http_options
-def add_fault(url: str | None, timeout_s: float, **rule: Any) -> int:
-    """Make client requests fail, stall or lose their response."""
-    return running_cluster.run_faults_command("add", url, timeout_s, rule)

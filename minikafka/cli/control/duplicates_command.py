@@ -11,6 +11,8 @@ from minikafka.cli.control.duplicates_screen import COMMAND, Findings, is_applic
 from minikafka.cli.discovery.api_client import ApiClient, Unavailable
 from minikafka.cli.discovery.cluster_lookup import find_cluster_addresses
 from minikafka.cli.terminal.failures import translate_errors
+from minikafka.http.duplicate_causes import DuplicatesBody
+from minikafka.http.routes.views import TopicsBody
 lazy from minikafka.cli.control.remote_duplicates import find_api_or_compare
 lazy from minikafka.cli.data.target import ConnectionOptions
 
@@ -43,10 +45,12 @@ def _ask_api(api: ApiClient, findings: Findings) -> None:
     api.describe_cluster()  # fails if another program has the address
     topics = [findings.topic]
     if findings.topic is None:
-        topics = [each["name"] for each in api.get("/v1/topics")["topics"] if is_application_topic(each["name"])]
+        topics = [each.name for each in api.get("/v1/topics", TopicsBody).topics if is_application_topic(each.name)]
     for topic in topics:
         query = {"topic": topic, "limit": 0, **({"by": "key"} if findings.is_by_key else {})}
         try:
-            findings.answers.append(api.get(f"/v1/duplicates?{urlencode(query, errors='surrogateescape')}"))
+            findings.answers.append(
+                api.get(f"/v1/duplicates?{urlencode(query, errors='surrogateescape')}", DuplicatesBody)
+            )
         except Unavailable as error:
             findings.problems[str(topic)] = str(error)

@@ -1,24 +1,16 @@
 """`minikafka duplicates` for brokers whose HTTP API is not known, such as those of Apache Kafka."""
 
 import asyncio
-from contextlib import aclosing, closing, suppress
+from contextlib import aclosing, suppress
 from functools import partial
-from typing import Any
-
-import msgspec
 
 from minikafka.cli.control.duplicates_screen import COMMAND, Findings, is_application_topic
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
-from minikafka.cli.discovery.api_client import ApiClient
-from minikafka.cli.discovery.known_clusters import DEFAULT_HTTP
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.client.consumer import HiddenByTransaction, IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
-from minikafka.http.duplicate_causes import Comparison
-from minikafka.http.media import encode
-
-_GUESS_SECONDS = 2.0
+from minikafka.http.duplicate_causes import Comparison, DuplicatesBody
 
 
 def find_api_or_compare(target: ConnectionOptions, url: str | None, findings: Findings) -> str | None:
@@ -34,25 +26,14 @@ def find_api_or_compare(target: ConnectionOptions, url: str | None, findings: Fi
 
     async def work(clients: ClusterClients) -> None:
         nonlocal api_url
-        api_url = await asyncio.get_running_loop().run_in_executor(None, _find_api, clients, url)
+        with suppress(CommandFailed):  # the records can be compared without the token of the API
+            api_url = await asyncio.get_running_loop().run_in_executor(None, clients.find_http_api, COMMAND, url)
         if api_url is None:
             await _compare_topics(clients, findings)
 
     if target.run_with_clients(COMMAND, work, effect="reads"):
         raise KeyboardInterrupt
     return api_url
-
-
-def _find_api(clients: ClusterClients, url: str | None) -> str | None:
-    addresses = clients.addresses
-    if url is None and not addresses.is_named and addresses.recorded is None:
-        url = (addresses.declared and addresses.declared.http_url) or DEFAULT_HTTP
-    if url is not None:
-        # Any program, or none, can have this address.
-        with closing(ApiClient(COMMAND, url, _GUESS_SECONDS)) as api, suppress(CommandFailed):
-            if api.describe_cluster()["cluster_id"] == clients.cluster.cluster_id:
-                return url
-    return None
 
 
 async def _compare_topics(clients: ClusterClients, findings: Findings) -> None:
@@ -72,14 +53,13 @@ async def _compare_topics(clients: ClusterClients, findings: Findings) -> None:
             findings.answers.append(await _compare(topic, records, findings.is_by_key))
 
 
-async def _compare(topic: str, records: list[Record], is_by_key: bool) -> dict[str, Any]:
+async def _compare(topic: str, records: list[Record], is_by_key: bool) -> DuplicatesBody:
     """Return what the HTTP API would send."""
     comparison = Comparison(topic, is_by_key=is_by_key)
     comparison.add(records)
     for _ in comparison.find_in_steps():
         await asyncio.sleep(0)  # lets Ctrl-C end the command
-    answer: dict[str, Any] = msgspec.json.decode(encode(comparison.overview(), "json"))
-    return answer
+    return comparison.overview()
 
 
 async def _read_topic(clients: ClusterClients, topic: str) -> list[Record]:

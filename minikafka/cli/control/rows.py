@@ -1,14 +1,10 @@
 """The rows that `status` and the commands for faults print."""
 
-from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from collections.abc import Iterable, Sequence
 
-from minikafka.cli.terminal.output import (
-    is_stdout_terminal,
-    show_lines,
-    show_table,
-)
+from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table
 from minikafka.cli.terminal.text import Harm, Health, harm_if
+from minikafka.http.routes.views import BrokerBody
 
 BROKER_COLUMNS = ("broker", "state", "fenced", "leads")
 
@@ -23,14 +19,14 @@ def print_rows(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
         show_lines([" ".join([columns[0], row[0], *cells])])
 
 
-def mark_state(node: Mapping[str, Any]) -> str:
+def mark_state(node: BrokerBody) -> str:
     """Return the state of a broker or controller, marked as healthy or harmful."""
-    return Health("up") if node["state"] == "up" else Harm(node["state"])
+    return Health("up") if node.state == "up" else Harm(node.state)
 
 
-def broker_row(broker: Mapping[str, Any]) -> Sequence[str]:
+def broker_row(broker: BrokerBody) -> Sequence[str]:
     """Return the cells for `BROKER_COLUMNS`."""
-    if broker["leads"] is None:  # the metadata is unknown
-        return (str(broker["id"]), mark_state(broker), Harm("unknown"), "-")
-    fenced = {True: "yes", False: "no", None: "unregistered"}[broker["fenced"]]
-    return (str(broker["id"]), mark_state(broker), harm_if(fenced != "no", fenced), str(broker["leads"]))
+    if broker.leads is None:  # the metadata is unknown
+        return (str(broker.id), mark_state(broker), Harm("unknown"), "-")
+    fenced = {True: "yes", False: "no", None: "unregistered"}[broker.fenced]
+    return (str(broker.id), mark_state(broker), harm_if(fenced != "no", fenced), str(broker.leads))

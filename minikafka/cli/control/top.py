@@ -4,10 +4,9 @@ A frame is a pure function of two snapshots: rates are the differences between t
 """
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import closing
 from dataclasses import dataclass
-from typing import Any
 
 from rich.console import Group, RenderableType
 from rich.live import Live
@@ -28,6 +27,8 @@ from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cli.terminal.tables import Line, lay_out_fields, lay_out_table
 from minikafka.cli.terminal.text import Harm, Health, create_console, harm_if, highlight_line, wrap_line
 from minikafka.core.base.words import format_count
+from minikafka.http.coordinator_queries import GroupBody
+from minikafka.http.routes.views import PartitionBody
 
 GROUPS_MAX = 8
 PARTITIONS_MIN = 3
@@ -67,10 +68,10 @@ def _draw_frame(before: Snapshot | None, now: Snapshot, width: int, height: int 
 def lay_out_dashboard(before: Snapshot | None, now: Snapshot, width: int, height: int | None) -> list[Line]:
     """Return the lines of a frame, with as many partitions as fit; all of them without a height."""
     partitions = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
-    fields = {"state": describe_state(now), "brokers": now.cluster["bootstrap_servers"]}
+    fields = {"state": describe_state(now), "brokers": now.cluster.bootstrap_servers}
     if halts := describe_halts(now):
         fields["halted"] = Harm("; ".join(halts))
-    if problem := now.cluster.get("quorum_problem"):
+    if problem := now.cluster.quorum_problem:
         fields["quorum"] = Harm(problem)
     if now.unknown:
         fields["unknown"] = Harm("; ".join(describe_unknown_parts(now.unknown)))
@@ -96,17 +97,17 @@ def _lay_out_section(table: _Table, total: int, width: int) -> list[Line]:
 def _broker_table(now: Snapshot) -> _Table:
     rows = []
     for broker in now.brokers:
-        state = ", ".join([broker["state"], *(role for role in ("fenced", "controller") if broker[role])])
-        mark = Health if broker["state"] == "up" and broker["fenced"] is False else Harm
-        address = "" if broker["host"] is None else f"{broker['host']}:{broker['port']}"
-        rows.append((str(broker["id"]), mark(state), "-" if broker["leads"] is None else str(broker["leads"]), address))
+        state = ", ".join([broker.state, *["fenced"] * bool(broker.fenced), *["controller"] * broker.controller])
+        mark = Health if broker.state == "up" and broker.fenced is False else Harm
+        address = "" if broker.host is None else f"{broker.host}:{broker.port}"
+        rows.append((str(broker.id), mark(state), "-" if broker.leads is None else str(broker.leads), address))
     return ("broker", "state", "leads", "address"), rows
 
 
 @dataclass(frozen=True)
 class _PartitionRow:
     partition: tuple[str, int]
-    state: Mapping[str, Any]
+    state: PartitionBody
     watermark: int | None
     per_second: float
 
@@ -117,8 +118,8 @@ def _partition_rows_with_rates(before: Snapshot | None, now: Snapshot) -> list[_
     passed = 0.0 if before is None else max(now.seconds - before.seconds, 0.001)
     lines = []
     for topic in now.topics:
-        for state in topic["partitions"]:
-            partition = (topic["name"], state["partition"])
+        for state in topic.partitions:
+            partition = (topic.name, state.partition)
             watermark = high_watermark(state)
             was = earlier.get(partition)
             moved = 0 if watermark is None or was is None else max(0, watermark - was)
@@ -128,16 +129,16 @@ def _partition_rows_with_rates(before: Snapshot | None, now: Snapshot) -> list[_
 
 def _partition_sort_key(line: _PartitionRow) -> tuple[bool, bool, float, tuple[str, int]]:
     """Sort leaderless partitions first, then under-replicated ones, then busy ones."""
-    short = len(line.state["isr"]) < len(line.state["replicas"])
-    return (line.state["leader"] is not None, not short, -line.per_second, line.partition)
+    short = len(line.state.isr) < len(line.state.replicas)
+    return (line.state.leader is not None, not short, -line.per_second, line.partition)
 
 
 def _partition_table(lines: Sequence[_PartitionRow]) -> _Table:
     rows = [
         (
             f"{line.partition[0]}-{line.partition[1]}",
-            Harm("none") if line.state["leader"] is None else str(line.state["leader"]),
-            str(line.state["leader_epoch"]),
+            Harm("none") if line.state.leader is None else str(line.state.leader),
+            str(line.state.leader_epoch),
             _format_replicas(line.state),
             "-" if line.watermark is None else f"{line.watermark:,}",
             f"{line.per_second:,.0f}" if line.per_second else "",
@@ -147,24 +148,24 @@ def _partition_table(lines: Sequence[_PartitionRow]) -> _Table:
     return ("partition", "leader", "epoch", "replicas", "watermark", "per second"), rows
 
 
-def _format_replicas(state: Mapping[str, Any]) -> str:
-    ends = {log["broker"]: log["log_end_offset"] for log in state["logs"]}
+def _format_replicas(state: PartitionBody) -> str:
+    ends = {log.broker: log.log_end_offset for log in state.logs}
     words = []
-    for broker in state["replicas"]:
-        if broker == state["leader"]:
+    for broker in state.replicas:
+        if broker == state.leader:
             words.append(f"{broker}*")
-        elif broker in state["isr"]:
+        elif broker in state.isr:
             words.append(str(broker))
-        elif broker not in ends or state["leader"] not in ends:
+        elif broker not in ends or state.leader not in ends:
             words.append(f"{broker}x")
         else:
-            words.append(f"{broker}-{max(0, ends[state['leader']] - ends[broker])}")
-    return harm_if(len(state["isr"]) < len(state["replicas"]), " ".join(words))
+            words.append(f"{broker}-{max(0, ends[state.leader] - ends[broker])}")
+    return harm_if(len(state.isr) < len(state.replicas), " ".join(words))
 
 
-def _group_table(groups: Sequence[Mapping[str, Any]]) -> _Table:
+def _group_table(groups: Sequence[GroupBody]) -> _Table:
     rows = [
-        (group["group_id"], group["type"], group["state"], str(len(group["members"])), format_lag(group))
+        (group.group_id, group.type, group.state, str(len(group.members)), format_lag(group))
         for group in groups[:GROUPS_MAX]
     ]
     return ("group", "type", "state", "members", "lag"), rows

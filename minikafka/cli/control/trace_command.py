@@ -10,6 +10,7 @@ from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, ProjectStopped, UsageFailed
 from minikafka.cli.terminal.output import progress_bar, show_verdict
+from minikafka.http.routes.trace_routes import TraceBody, TraceProgressBody
 
 COMMAND = "minikafka trace"
 _ONLY_UP_KNOWS = "Only a cluster of `minikafka up` knows what its clients have written and were sent."
@@ -36,9 +37,9 @@ def print_trace(text: str, topic: str | None, url: str | None, servers: str | No
     with closing(api):
         api.describe_cluster()  # fails if another program has the address
         with _show_progress(api.url, query, timeout_s) if sys.stderr.isatty() else nullcontext():
-            answer = api.get(f"/v1/trace?{query}")
-    show_verdict(answer["text"])
-    return 0 if answer["matches"] else 1
+            answer = api.get(f"/v1/trace?{query}", TraceBody)
+    show_verdict(answer.text)
+    return 0 if answer.matches else 1
 
 
 @contextmanager
@@ -53,8 +54,8 @@ def _show_progress(url: str, query: str, timeout_s: float) -> Iterator[None]:
         with suppress(CommandFailed), closing(ApiClient(COMMAND, url, timeout_s)) as api, progress_bar() as bar:
             task = bar.add_task("offsets searched", total=None)
             while not has_ended.is_set():
-                if (state := api.get(f"/v1/trace/progress?{query}"))["total"]:
-                    bar.update(task, completed=state["searched"], total=state["total"])
+                if (state := api.get(f"/v1/trace/progress?{query}", TraceProgressBody)).total:
+                    bar.update(task, completed=state.searched, total=state.total)
                 has_ended.wait(_PROGRESS_SECONDS)
 
     thread = threading.Thread(target=follow, daemon=True)

@@ -2,22 +2,20 @@
 
 import os
 from collections.abc import Sequence
-from contextlib import closing, suppress
+from contextlib import closing
+from urllib.parse import urlencode
 
-from minikafka.cli.data.likely_causes import LikelyCauses, fetch_likely_causes
 from minikafka.cli.data.missed_notes import mention_missed_records, show_note
 from minikafka.cli.data.target import ClusterClients
 from minikafka.cli.discovery.api_client import ApiClient
-from minikafka.cli.discovery.known_clusters import DEFAULT_HTTP
-from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
+from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_text
 from minikafka.cluster.waits.group_view import Group, describe_negative_lag
 from minikafka.core.base.cluster_variables import HTTP_VARIABLE
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import escape_control_characters, label_causes
+from minikafka.http.routes.summary_routes import SummaryBody
 
-_GUESS_SECONDS = 2.0
-"""The time limit at an address that may belong to another program."""
 _SHOWN_KINDS = ("offset-beyond-end", "missed")
 """The likely causes that have notes of their own."""
 _NO_API = "they need the HTTP API of `minikafka up`, and none was found for these brokers"
@@ -30,19 +28,21 @@ class GroupNotes:
         self._command = command
         self._clients = clients
         self._url = ""
-        self._summary = LikelyCauses((), (), ())
+        self._summary = SummaryBody("", [], [], [], [])
         self._problem: CommandFailed | None = None
         try:
             self._url = _find_http_api(command, clients)
             with closing(ApiClient(command, self._url, clients.options.timeout_s)) as api:
-                self._summary = fetch_likely_causes(api, name)
+                self._summary = api.get(
+                    f"/v1/summary?{urlencode({'group': name}, errors='surrogateescape')}", SummaryBody
+                )
         except CommandFailed as error:
             self._problem = error
 
     @property
     def partitions(self) -> Sequence[TopicPartition]:
         """The partitions that the group reads. Its coordinator lacks those in which no former member has committed."""
-        return self._summary.partitions
+        return [TopicPartition(each.topic, each.partition) for each in self._summary.partitions]
 
     def show(self, group: Group) -> None:
         """Show the notes, or say that they are unknown."""
@@ -58,23 +58,19 @@ class GroupNotes:
         except CommandFailed as error:
             print_to_stderr(f"{command}: missed records and likely causes are unknown: {error}")
             return
-        causes = [line for kind, line in self._summary.causes if kind not in _SHOWN_KINDS]
+        causes = [
+            line
+            for kind, line in zip(self._summary.kinds, self._summary.causes, strict=True)
+            if kind not in _SHOWN_KINDS
+        ]
         _show_notes(label_causes(causes, self._summary.doubts))
 
 
 def _find_http_api(command: str, clients: ClusterClients) -> str:
     """Return the URL of the HTTP API that belongs to the brokers; raises `CommandFailed`."""
-    addresses = clients.addresses
-    if addresses.recorded is not None:
-        if addresses.recorded.http_url is not None:
-            return addresses.recorded.http_url
-    else:
-        guess = (addresses.declared and addresses.declared.http_url) or DEFAULT_HTTP
-        if url := os.environ.get(HTTP_VARIABLE) or (None if addresses.is_named else guess):
-            # Any program, or none, can have this address.
-            with suppress(ClusterUnreachable), closing(ApiClient(command, url, _GUESS_SECONDS)) as api:
-                if api.describe_cluster()["cluster_id"] == clients.cluster.cluster_id:
-                    return url
+    recorded = clients.addresses.recorded
+    if url := clients.find_http_api(command, os.environ.get(HTTP_VARIABLE)) if recorded is None else recorded.http_url:
+        return url
     raise CommandFailed(command, _NO_API)
 
 

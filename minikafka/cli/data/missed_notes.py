@@ -7,6 +7,7 @@ from minikafka.cli.discovery.api_client import ApiClient, Unavailable
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_text
 from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import escape_control_characters, format_count, name_some
+from minikafka.http.routes.missed_routes import MissedTotalsBody
 from minikafka.system import join_shell_command
 
 _NOTES_MAX = 10
@@ -23,18 +24,18 @@ def mention_missed_records(
     """
     query = "" if group is None else f"?{urlencode({'group': group}, errors='surrogateescape')}"
     try:
-        answer = api.get(f"/v1/groups/missed-totals{query}")
+        answer = api.get(f"/v1/groups/missed-totals{query}", MissedTotalsBody)
     except Unavailable as error:
         print_to_stderr(f"Whether a group has missed records is unknown: {error}")
         return
-    if offline := [name for name in answer.get("offline", ()) if topic in (None, name.rpartition("-")[0])]:
+    if offline := [name for name in answer.offline if topic in (None, name.rpartition("-")[0])]:
         print_to_stderr(f"Missed records are unknown in {name_some(offline)}, for lack of a running leader.")
     # `lost` without a group reports only what is certain.
-    found = [*answer["totals"], *(() if group is None else answer.get("uncertain", ()))]
-    totals = [(total["group_id"], total["text"]) for total in found if topic in (None, total["topic"])]
-    for doubt in () if group is None else answer.get("doubts", ()):
-        if doubt["uncertainty"]:
-            print_to_stderr(escape_control_characters(f"Missed records are uncertain: {doubt['uncertainty']}."))
+    found = [*answer.totals, *(() if group is None else answer.uncertain)]
+    totals = [(total.group_id, total.text) for total in found if topic in (None, total.topic)]
+    for doubt in () if group is None else answer.doubts:
+        if doubt.uncertainty:
+            print_to_stderr(escape_control_characters(f"Missed records are uncertain: {doubt.uncertainty}."))
     if not totals:
         return
     if is_stdout_terminal():

@@ -14,7 +14,7 @@ from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import escape_control_characters
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.http.media import encode_bytes_for_json
+from minikafka.http.struct_parts import encode_bytes_for_json
 
 _NULL = b"null"
 

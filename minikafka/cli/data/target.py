@@ -1,6 +1,7 @@
 """Runs a command that uses Kafka's protocol, and so works with any Kafka cluster."""
 
 from collections.abc import Awaitable, Callable
+from contextlib import closing, suppress
 
 from msgspec import Struct
 
@@ -8,6 +9,7 @@ from minikafka.cli.discovery.bootstrap import connect
 from minikafka.cli.discovery.cluster_lookup import DEFAULT_REGISTRY, ClusterAddresses, find_cluster_addresses
 from minikafka.cli.discovery.failover_connections import FailoverCluster
 from minikafka.cli.discovery.known_clusters import (
+    DEFAULT_HTTP,
     Effect,
     advise_start,
     find_owner_of_brokers,
@@ -23,7 +25,11 @@ from minikafka.cluster.remote.surveyed_cluster import Agreement
 from minikafka.core.base.addresses import format_host_port
 from minikafka.core.base.errors import ConnectionLost
 from minikafka.system import join_shell_command
+lazy from minikafka.cli.discovery.api_client import ApiClient
 lazy from minikafka.harness.registry_client import RegistryClient
+
+_GUESS_SECONDS = 2.0
+"""The time limit at an address that may belong to another program."""
 
 
 class ClusterClients:
@@ -46,6 +52,17 @@ class ClusterClients:
         self._registry_url = addresses.registry_url
         self._registry_url_to_try = (addresses.declared and addresses.declared.registry_url) or DEFAULT_REGISTRY
         self._timeout_s = options.timeout_s
+
+    def find_http_api(self, command: str, url: str | None) -> str | None:
+        """Return `url`, or else the usual address, if the HTTP API of these brokers is there. This blocks."""
+        addresses = self.addresses
+        if not url and not addresses.is_named and addresses.recorded is None:
+            url = (addresses.declared and addresses.declared.http_url) or DEFAULT_HTTP
+        if url:
+            with suppress(ClusterUnreachable), closing(ApiClient(command, url, _GUESS_SECONDS)) as api:
+                if api.describe_cluster().cluster_id == self.cluster.cluster_id:
+                    return url
+        return None
 
     def schema_registry_client(self, url_option: str | None) -> RegistryClient:
         """Return a client of the registry that `--schema-registry` names, or of the cluster's."""

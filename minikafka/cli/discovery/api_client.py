@@ -6,9 +6,13 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
+import msgspec
+
 from minikafka.cli.discovery.tokens import find_http_token
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
+from minikafka.http.routes.views import ClusterAddressesBody
+from minikafka.http.struct_parts import decode_blob
 from minikafka.version import __version__
 
 _ANSWER_BYTES_MAX = 256 << 20
@@ -51,19 +55,27 @@ class ApiClient:
         """Close the connection."""
         self._connection.close()
 
-    def describe_cluster(self) -> Mapping[str, Any]:
-        """Return the description of the cluster; raises `CommandFailed`."""
-        value = self.get("/v1/cluster")
-        if not isinstance(value, dict) or "bootstrap_servers" not in value:
-            raise ClusterUnreachable(self._command, f"{self.url} is not the HTTP API of minikafka")
-        return value
+    def describe_cluster(self) -> ClusterAddressesBody:
+        """Return what identifies the cluster; raises `CommandFailed`."""
+        try:
+            return msgspec.convert(self._send("GET", "/v1/cluster"), ClusterAddressesBody)
+        except msgspec.ValidationError as error:
+            raise ClusterUnreachable(self._command, f"{self.url} is not the HTTP API of minikafka") from error
 
-    def get(self, path: str) -> Any:
+    def get[T](self, path: str, answer: type[T]) -> T:
         """Return the answer to a GET; raises `CommandFailed`."""
-        return self.request("GET", path)
+        return self.request("GET", path, answer)
 
-    def request(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
+    def request[T](self, method: str, path: str, answer: type[T], body: Mapping[str, Any] | None = None) -> T:
         """Return the answer to a request; raises `CommandFailed`."""
+        try:
+            return msgspec.convert(self._send(method, path, body), answer, dec_hook=decode_blob)
+        except msgspec.ValidationError as error:
+            self.describe_cluster()  # fails if another program has the address
+            self._require_same_release()
+            raise CommandFailed(self._command, f"cannot read the answer to {method} {path}: {error}") from error
+
+    def _send(self, method: str, path: str, body: Mapping[str, Any] | None = None) -> Any:
         headers: dict[str, str | bytes] = {"Accept": "application/json"}
         sent = None
         if self._token:
@@ -99,8 +111,8 @@ class ApiClient:
         return value
 
     def _require_same_release(self) -> None:
-        """Fail if the cluster runs another release than this command. That matters only if it lacks a route."""
-        version = self.get(_OPENAPI_PATH)["info"]["version"]
+        """Fail if the cluster runs another release than this command. That matters only if a route differs."""
+        version = self._send("GET", _OPENAPI_PATH)["info"]["version"]
         if version != __version__:
             raise CommandFailed(
                 self._command,

@@ -13,10 +13,8 @@ a command destroys data there only if the cluster is known to be the project's.
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
 from contextlib import closing, suppress
 from functools import cache
-from typing import Any
 
 from msgspec import Struct
 
@@ -35,16 +33,12 @@ from minikafka.cli.discovery.known_clusters import (
     share_a_broker,
 )
 from minikafka.cli.discovery.project_search import find_project_file
-from minikafka.cli.discovery.project_state import (
-    AddressOption,
-    RecordedCluster,
-    current_project,
-    foreground_clusters,
-)
+from minikafka.cli.discovery.project_state import AddressOption, RecordedCluster, current_project, foreground_clusters
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.core.base.cluster_variables import BROKERS_VARIABLE, CONFIG_VARIABLE, HTTP_VARIABLE, REGISTRY_VARIABLE
+from minikafka.http.routes.views import ClusterAddressesBody
 from minikafka.system import join_shell_command
 lazy from minikafka.cli.discovery import bootstrap
 lazy from minikafka.cli.discovery.declared_addresses import DeclaredAddresses, read_declared_addresses
@@ -107,8 +101,8 @@ def find_cluster_addresses(
     elif url := os.environ.get(HTTP_VARIABLE):
         with closing(find_cluster_http_api(command, url, timeout_s)) as api:
             described = api.describe_cluster()
-        servers = str(described["bootstrap_servers"])
-        registry = registry or described.get("schema_registry_url")
+        servers = described.bootstrap_servers
+        registry = registry or described.schema_registry_url
         recorded = find_recorded_cluster(servers)
     else:
         recorded = _wait_for_project_cluster(command, timeout_s)
@@ -250,15 +244,15 @@ def _check_default_http_api_serves_same_cluster(
 
 def _describe_cluster_if_same(
     command: str, url: str, brokers: ClusterAddresses, timeout_s: float
-) -> Mapping[str, Any] | None:
+) -> ClusterAddressesBody | None:
     """Return what the API at a URL reports; None unless it answers and has these brokers."""
     servers = str(brokers.bootstrap_servers)
     with suppress(ClusterUnreachable, ConnectionError), closing(ApiClient(command, url, timeout_s)) as api:
         described = api.describe_cluster()
-        if share_a_broker(servers, described["bootstrap_servers"]):
+        if share_a_broker(servers, described.bootstrap_servers):
             return described
         # The address may be that of another listener of the same brokers.
-        if bootstrap.cluster_id_at(servers, brokers.security, timeout_s) == described["cluster_id"]:
+        if bootstrap.cluster_id_at(servers, brokers.security, timeout_s) == described.cluster_id:
             return described
     return None
 
@@ -290,7 +284,7 @@ def _find_declared_http_api(
         problem = f"{url} is not the HTTP API of brokers at {declared.broker}"
         raise ClusterUnreachable(command, f"{problem}; {advise_start('--http')}")
     if effect != "reads":
-        if owner := find_owner_of_brokers(described["cluster_id"], described["bootstrap_servers"]):
+        if owner := find_owner_of_brokers(described.cluster_id, described.bootstrap_servers):
             refuse_cluster_of_other_project(command, owner, "--http", effect)
         elif effect == "destroys":
             refuse_to_destroy_in_unknown_cluster(command, declared.broker, "--http", url)

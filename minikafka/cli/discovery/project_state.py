@@ -23,8 +23,8 @@ lazy import psutil
 
 from minikafka.cli.discovery.project_search import find_project_file, folders_up_to_repository_root
 from minikafka.cli.terminal.failures import CommandFailed
-from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.system import close_locked, is_private_to_user, open_locked, user_state_folder, user_temporary_folder
+lazy from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 
 _FOREGROUND = "-foreground-"
 _SCRATCH = "-scratch-"

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+from annotationlib import Format
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from functools import partial
+from inspect import Signature, signature
 from typing import Any
 lazy import uuid
 
@@ -17,6 +19,7 @@ from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.seeds import Seeds
+from minikafka.faults.requests import ACTIONS, RequestFault
 lazy from minikafka.broker.requests.fault_rule import FaultRule
 lazy from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
 lazy from minikafka.broker.requests.request_log import RequestLog
@@ -24,6 +27,20 @@ lazy from minikafka.cluster.views.fault_events import record_first_firing
 
 IS_RANDOM_FAULT = ContextVar("is_random_fault", default=False)
 """True in the tasks of `Simulation.chaos`, whose faults may come after the last request."""
+
+
+def _with_options_of_rules[F: Callable[..., Any]](*implied: str) -> Callable[[F], F]:
+    """Return a decorator that shows the arguments of `FaultRule` in place of `**options`, for `help` and the manual."""
+
+    def decorate(method: F) -> F:
+        *own, _ = signature(method, annotation_format=Format.STRING).parameters.values()
+        taken = {*implied, *(each.name for each in own)}
+        parameters = signature(RequestFault, annotation_format=Format.STRING).parameters.values()
+        passed = [each for each in parameters if each.name not in taken]
+        vars(method)["__signature__"] = Signature([*own, *passed], return_annotation="ActiveFault")
+        return method
+
+    return decorate
 
 
 @with_argument_type_checks
@@ -123,22 +140,14 @@ class RequestFaults:
     def __len__(self) -> int:
         return 0 if self._traffic.rules is None else len(self._traffic.rules.active)
 
+    @_with_options_of_rules()
     def fail_next(
-        self,
-        api: str | int | None,
-        error: str | int,
-        *,
-        topic: str | None = None,
-        partition: int | None = None,
-        broker: int | None = None,
-        client_id: str | None = None,
-        group: str | None = None,
-        times: int = 1,
+        self, /, api: str | int | None, error: str | int | None = None, *, times: int = 1, **options: Any
     ) -> ActiveFault:
         """Respond to the next matching request with an error instead of executing it.
 
         For example, `fail_next("Produce", "NOT_ENOUGH_REPLICAS", topic="orders", times=2)` rejects the next two
-        writes to `orders`. The arguments from `topic` to `group` select the requests, as in `FaultRule`. If
+        writes to `orders`. The other arguments are those of `FaultRule`, so another action can replace `error`. If
         you pass `topic` or `partition`, the other partitions of the same request succeed.
 
         Your test fails if no request ever triggers the fault. This check applies to the clusters of the pytest
@@ -156,33 +165,15 @@ class RequestFaults:
         Raises:
             ValueError: the API, the error or the broker does not exist.
         """
-        rule = FaultRule(
-            api,
-            error=error,
-            topic=topic,
-            partition=partition,
-            broker=broker,
-            client_id=client_id,
-            group=group,
-            times=times,
-        )
+        rule = FaultRule(api, error=error, times=times, **options)
         return self._check_and_add(rule, must_fire=not IS_RANDOM_FAULT.get())
 
-    def lose_response(
-        self,
-        api: str | int | None,
-        *,
-        topic: str | None = None,
-        partition: int | None = None,
-        broker: int | None = None,
-        client_id: str | None = None,
-        group: str | None = None,
-        times: int = 1,
-    ) -> ActiveFault:
+    @_with_options_of_rules(*ACTIONS, "after")
+    def lose_response(self, /, api: str | int | None, *, times: int = 1, **options: Any) -> ActiveFault:
         """Execute the next matching request, but close the connection instead of responding.
 
         For example, after `lose_response("Produce")` a broker stores the next batch, but its producer does not
-        learn that, and may send it again. The arguments from `topic` to `group` select the requests, as in
+        learn that, and may send it again. The other arguments select the requests, as in
         `FaultRule`. As with `fail_next`, your test fails if no request ever triggers the fault.
 
         Args:
@@ -192,15 +183,4 @@ class RequestFaults:
         Raises:
             ValueError: the API or the broker does not exist.
         """
-        rule = FaultRule(
-            api,
-            drop=True,
-            after=True,
-            topic=topic,
-            partition=partition,
-            broker=broker,
-            client_id=client_id,
-            group=group,
-            times=times,
-        )
-        return self._check_and_add(rule, must_fire=not IS_RANDOM_FAULT.get())
+        return self.fail_next(api, times=times, drop=True, after=True, **options)

@@ -14,7 +14,7 @@ from minikafka.cluster.overview import topic_state
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.route import ApiRequest
 from minikafka.http.routes.summary_routes import describe_likely_causes
-from minikafka.http.routes.views import describe_topic
+from minikafka.http.routes.views import TopicBody, describe_topic
 
 SNAPSHOTS_MAX = 16
 """How many snapshots a server keeps; a new one replaces the one that was used least recently."""
@@ -74,7 +74,7 @@ async def restore_snapshot(call: ApiRequest) -> dict[str, Any]:
     return {}
 
 
-async def create_topic(call: ApiRequest) -> dict[str, Any]:
+async def create_topic(call: ApiRequest) -> TopicBody:
     """Create a topic; return when every partition has a leader."""
     body = call.body
     try:

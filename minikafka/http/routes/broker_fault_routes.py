@@ -45,8 +45,9 @@ from minikafka.faults import (
 )
 from minikafka.http.route import ApiRequest, Route
 from minikafka.http.routes.actions import translate_cluster_errors
-from minikafka.http.routes.views import get_broker
-from minikafka.http.structs import BROKERS_MAX, BrokerBody, DoneBody, Fields, Id, openapi_description
+from minikafka.http.routes.views import BrokerBody, get_broker
+from minikafka.http.struct_parts import BROKERS_MAX, Fields, Id, openapi_description
+from minikafka.http.structs import DoneBody
 
 _STATES: Mapping[type[Fault], tuple[str, ...]] = {
     Crash: ("up", "paused"),
@@ -158,7 +159,7 @@ def _build_request_struct(fault_class: type[Fault]) -> Any:
     )
 
 
-async def _handle_fault_request(fault_class: type[Fault], call: ApiRequest) -> dict[str, Any]:
+async def _handle_fault_request(fault_class: type[Fault], call: ApiRequest) -> BrokerBody | DoneBody:
     """Cause a fault; return the state of its broker, if it has one."""
     body = {} if call.body is None else structs.asdict(call.body)
     values = {**call.given, **body}
@@ -179,7 +180,7 @@ async def _handle_fault_request(fault_class: type[Fault], call: ApiRequest) -> d
             result = await result if isawaitable(result) else result
     if isinstance(fault, AddBroker | ElectLeader):
         return await get_broker(dataclasses.replace(call, given={"broker": result}))
-    return await get_broker(call) if isinstance(fault, BrokerFault) else {}
+    return await get_broker(call) if isinstance(fault, BrokerFault) else DoneBody()
 
 
 def _apply_fault(fault: Fault, call: ApiRequest) -> Any:

@@ -7,12 +7,12 @@ route takes the batches and the history of writes at one moment, and then works 
 import asyncio
 from collections.abc import Iterator, Sequence
 from itertools import chain
-from typing import Annotated, Any, Literal, NamedTuple
+from typing import Annotated, Literal, NamedTuple
 
 from msgspec import Meta
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.duplicates.duplicate import Duplicate, DuplicateReason
+from minikafka.cluster.duplicates.duplicate import Duplicate
 from minikafka.cluster.duplicates.duplicate_records import index_writes
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.views.fetched_records import consumer_records
@@ -20,10 +20,9 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
-from minikafka.http.duplicate_causes import EXAMPLES_MAX, Comparison, describe_duplicate
-from minikafka.http.fields import Blob
+from minikafka.http.duplicate_causes import Comparison, DuplicateBody, DuplicatesBody, describe_duplicate
 from minikafka.http.route import ApiRequest
-from minikafka.http.structs import FETCH_BYTES_MAX, Count, Fields, HeaderBody, Id, Int64, Name, openapi_description
+from minikafka.http.struct_parts import FETCH_BYTES_MAX, Count, Fields, Name, openapi_description
 
 _DUPLICATES_MAX = 10_000
 _RECORDS_AT_ONCE = 1_000
@@ -44,48 +43,6 @@ class DuplicatesQuery(Fields):
     limit: Annotated[int, Meta(ge=0, le=_DUPLICATES_MAX), openapi_description("The most duplicates.")] = 1_000
 
 
-class ComparedRecordBody(Fields):
-    """A stored record, with its partition."""
-
-    partition: Id
-    offset: Count
-    timestamp_ms: Int64
-    key: Blob | None
-    value: Blob | None
-    headers: list[HeaderBody]
-
-
-class DuplicateBody(Fields):
-    """A record that equals an earlier one."""
-
-    record: Annotated[ComparedRecordBody, openapi_description("The copy.")]
-    first: Annotated[ComparedRecordBody, openapi_description("The equal record that was written first.")]
-    client_id: Annotated[str | None, openapi_description("Of the copy's producer; null if it is unknown.")]
-    reason: DuplicateReason
-    cause: Annotated[str, openapi_description("The reason in words, with the cure if there is one.")]
-
-
-class DuplicateCauseBody(Fields):
-    """The duplicates that have the same cause."""
-
-    reason: DuplicateReason
-    cause: str
-    count: Annotated[Count, openapi_description("Number of these duplicates.")]
-    examples: Annotated[list[DuplicateBody], openapi_description(f"The first {EXAMPLES_MAX} of them.")]
-
-
-class DuplicatesBody(Fields):
-    """The duplicates among the committed records, also those behind an open transaction."""
-
-    topic: str
-    compared: Annotated[Count, openapi_description("Number of records that were compared.")]
-    keyless: Annotated[Count, openapi_description("Number of records that by=key has left out.")]
-    count: Annotated[Count, openapi_description("Number of duplicates on all pages.")]
-    causes: Annotated[list[DuplicateCauseBody], openapi_description("The duplicates of all pages, by cause.")]
-    duplicates: Annotated[list[DuplicateBody], openapi_description("Those on this page, by partition and offset.")]
-    next_skip: Annotated[Count | None, openapi_description("The `skip` of the next page; null after the last.")]
-
-
 class _Readable(NamedTuple):
     """The committed batches of a partition at one moment."""
 
@@ -94,7 +51,7 @@ class _Readable(NamedTuple):
     batches: Sequence[Batch]
 
 
-async def get_duplicates(call: ApiRequest) -> dict[str, Any]:
+async def get_duplicates(call: ApiRequest) -> DuplicatesBody:
     """Return the duplicates of a topic by cause, and one page of them."""
     brokers, topic, skip = brokers_of(call.cluster), call.given["topic"], call.given["skip"]
     logs = _read_batches(brokers, topic)
@@ -103,12 +60,11 @@ async def get_duplicates(call: ApiRequest) -> dict[str, Any]:
     found = Comparison(topic, is_by_key=call.given["by"] == "key")
     for _ in chain(_decode_in_steps(logs, found), found.find_in_steps(writes)):
         await asyncio.sleep(0)
-    page = _describe_page(found.duplicates[skip : skip + call.given["limit"]])
-    return {
-        **found.overview(),
-        "duplicates": page,
-        "next_skip": skip + len(page) if skip + len(page) < len(found.duplicates) else None,
-    }
+    answer = found.overview()
+    answer.duplicates = _describe_page(found.duplicates[skip : skip + call.given["limit"]])
+    if (end := skip + len(answer.duplicates)) < answer.count:
+        answer.next_skip = end
+    return answer
 
 
 def _read_batches(brokers: Brokers, topic: str) -> list[_Readable]:
@@ -136,7 +92,7 @@ def _decode_in_steps(logs: Sequence[_Readable], comparison: Comparison) -> Itera
     comparison.add(records)
 
 
-def _describe_page(duplicates: Sequence[Duplicate]) -> list[dict[str, Any]]:
+def _describe_page(duplicates: Sequence[Duplicate]) -> list[DuplicateBody]:
     page = []
     size = 0
     for duplicate in duplicates:

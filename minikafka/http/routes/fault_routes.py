@@ -2,31 +2,77 @@
 
 import dataclasses
 from collections.abc import Sequence
-from typing import Any
+from typing import Annotated, Any
 
+from msgspec import Meta, defstruct
 from msgspec.structs import asdict
 
-from minikafka.broker.net.http.errors import CONFLICT, NOT_FOUND, HttpError, bad_request, unknown_broker_error
-from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.broker.requests.fault_rules import ActiveFault
-from minikafka.broker.requests.protocol_names import parse_api_key
-from minikafka.broker.requests.request_log import Exchange, RecordedRequest
-from minikafka.cluster.internals import brokers_of
-from minikafka.core.base.errors import ErrorCode
-from minikafka.http.route import ApiRequest
-from minikafka.http.routes.actions import translate_cluster_errors
-from minikafka.http.rule_words import describe_effect, describe_selection
+from minikafka.faults.requests import ACTIONS, RuleOption, Unit, require_one_action, rule_options
+from minikafka.http.struct_parts import Count, Fields, Text, openapi_description
+lazy from minikafka.broker.net.http.errors import CONFLICT, NOT_FOUND, HttpError, unknown_broker_error
+lazy from minikafka.broker.requests.fault_rule import FaultRule
+lazy from minikafka.broker.requests.fault_rules import ActiveFault
+lazy from minikafka.broker.requests.protocol_names import parse_api_key
+lazy from minikafka.broker.requests.request_log import Exchange, RecordedRequest
+lazy from minikafka.cluster.internals import brokers_of
+lazy from minikafka.core.base.errors import ErrorCode
+lazy from minikafka.http.route import ApiRequest
+lazy from minikafka.http.routes.actions import translate_cluster_errors
+lazy from minikafka.http.rule_words import describe_effect, describe_selection
 
-_ACTIONS = ("error", "drop", "delay_ms", "hold", "throttle_ms")
-_FILTERS = ("topic", "partition", "broker", "group", "client_id", "transactional_id")
+
+def _type_in_request(option: RuleOption) -> Any:
+    if option.unit is not None:
+        return Annotated[float, Meta(gt=0, le=option.unit.most)] | None
+    if option.kind is int:
+        return Annotated[int, Meta(ge=option.least, le=2**31 - 1)] | None
+    return Text | None if option.kind is str else bool
 
 
-async def list_faults(call: ApiRequest) -> dict[str, Any]:
+def _type_in_response(option: RuleOption) -> Any:
+    """Leave out the limits, which a rule from Python can exceed."""
+    return bool if option.kind is bool else (option.kind if option.unit is None else int | float) | None
+
+
+NewFaultBody = defstruct(
+    "NewFaultBody",
+    [
+        (each.name_with_unit, Annotated[_type_in_request(each), openapi_description(each.text)], each.default)
+        for each in rule_options()
+    ],
+    bases=(Fields,),
+    namespace={"__doc__": "A rule for requests of clients."},
+)
+
+FaultBody: Any = defstruct(
+    "FaultBody",
+    [
+        ("id", Count),
+        ("fired", Annotated[Count, openapi_description("Number of requests that it has changed.")]),
+        *(
+            (each.name_with_unit, Annotated[_type_in_response(each), openapi_description(each.text)])
+            for each in rule_options()
+        ),
+        ("selection", Annotated[str, openapi_description("The requests that it applies to, in words.")]),
+        ("effect", Annotated[str, openapi_description("What happens to them, in words.")]),
+    ],
+    bases=(Fields,),
+)
+
+
+class FaultsBody(Fields):
+    """The rules that can still fire, and in `spent` up to ten that have reached their limit."""
+
+    faults: list[FaultBody]
+    spent: list[FaultBody]
+
+
+async def list_faults(call: ApiRequest) -> FaultsBody:
     """Return the rules that can still fire, and the latest that have reached their limit."""
-    return {
-        "faults": [_describe_fault(fault) for fault in call.cluster.faults],
-        "spent": [_describe_fault(fault) for fault in _spent_faults(call)],
-    }
+    return FaultsBody(
+        faults=[_describe_fault(fault) for fault in call.cluster.faults],
+        spent=[_describe_fault(fault) for fault in _spent_faults(call)],
+    )
 
 
 def _spent_faults(call: ApiRequest) -> tuple[ActiveFault, ...]:
@@ -34,21 +80,20 @@ def _spent_faults(call: ApiRequest) -> tuple[ActiveFault, ...]:
     return () if rules is None else rules.spent
 
 
-async def add_fault(call: ApiRequest) -> dict[str, Any]:
+async def add_fault(call: ApiRequest) -> FaultBody:
     """Add a rule."""
     given = asdict(call.body)
     brokers = call.cluster.brokers
     if given["broker"] is not None and given["broker"] not in brokers:
         raise unknown_broker_error(given["broker"], brokers)
-    actions = [name for name in _ACTIONS if given[name] not in (None, False)]
-    if len(actions) != 1:  # `FaultRule` would name its own arguments
-        raise bad_request(f"a rule needs one of {', '.join(_ACTIONS)}, not {' and '.join(actions) or 'none'}")
-    for name in ("delay", "throttle"):
-        wait_ms = given.pop(f"{name}_ms")
-        given[name] = None if wait_ms is None else wait_ms / 1000
-    percent = given.pop("chance_percent")
     with translate_cluster_errors(call):
-        rule = FaultRule(**given, chance=None if percent is None else percent / 100)
+        require_one_action(
+            {each.name_with_unit: given[each.name_with_unit] for each in rule_options() if each.name in ACTIONS}
+        )
+        for option in rule_options():
+            value = given.pop(option.name_with_unit)
+            given[option.name] = value if value is None or option.unit is None else value / option.unit.factor
+        rule = FaultRule(**given)
     return _describe_fault(call.cluster.faults.add(rule))
 
 
@@ -129,20 +174,19 @@ def _describe_request(request: RecordedRequest) -> dict[str, Any]:
     }
 
 
-def _describe_fault(fault: ActiveFault) -> dict[str, Any]:
+def _describe_fault(fault: ActiveFault) -> FaultBody:
     rule = fault.rule
-    return {
-        "id": fault.number,
-        "fired": fault.fired,
-        "api": None if rule.key is None else rule.key.pascal_case_name,
-        "error": None if rule.code is None else rule.code.name,
-        "drop": rule.drop,
-        "delay_ms": None if rule.delay is None else round(rule.delay * 1000),
-        "hold": rule.hold,
-        "throttle_ms": None if rule.throttle is None else round(rule.throttle * 1000),
-        "after": rule.after,
-        **{name: getattr(rule, name) for name in (*_FILTERS, "times", "nth")},
-        "chance_percent": None if rule.chance is None else round(rule.chance * 100),
-        "selection": describe_selection(rule),
-        "effect": describe_effect(rule),
-    }
+    shown = {option.name_with_unit: _in_unit(getattr(rule, option.name), option.unit) for option in rule_options()}
+    shown["api"] = None if rule.key is None else rule.key.pascal_case_name
+    shown["error"] = None if rule.code is None else rule.code.name
+    return FaultBody(
+        id=fault.number, fired=fault.fired, **shown, selection=describe_selection(rule), effect=describe_effect(rule)
+    )
+
+
+def _in_unit(value: Any, unit: Unit | None) -> Any:
+    """Return an option in its unit, without the error of the multiplication, and without a needless `.0`."""
+    if value is None or unit is None:
+        return value
+    number = float(f"{value * unit.factor:.12g}")
+    return int(number) if number.is_integer() else number

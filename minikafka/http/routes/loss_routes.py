@@ -3,18 +3,12 @@
 import asyncio
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Annotated, Any
+from typing import Annotated
 
 from msgspec import Meta
 
-from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.losses.lost_records import describe_unknown
-from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.event_reasons import LossReason
-from minikafka.http.route import ApiRequest
-from minikafka.http.routes.partition_records import describe_record
-from minikafka.http.structs import (
+from minikafka.http.struct_parts import (
     FETCH_BYTES_MAX,
     RECORDS_MAX,
     Count,
@@ -24,8 +18,14 @@ from minikafka.http.structs import (
     RecordBody,
     openapi_description,
 )
+lazy from minikafka.cluster.brokers import Brokers
+lazy from minikafka.cluster.internals import brokers_of
 lazy from minikafka.cluster.losses.lost_batches import Loss
+lazy from minikafka.cluster.losses.lost_records import describe_unknown
 lazy from minikafka.cluster.losses.replay_plan import ReplayPlan, fill_plan
+lazy from minikafka.cluster.views.partition_state import Record
+lazy from minikafka.http.route import ApiRequest
+lazy from minikafka.http.routes.partition_records import describe_record
 
 _RECORDS_AT_ONCE = 1_000
 """The number of records in one step of a response, which takes a few milliseconds."""
@@ -84,7 +84,7 @@ class LossesBody(Fields):
     replay: Annotated[ReplayBody | None, openapi_description("Only on the first page of one topic with losses.")]
 
 
-async def get_losses(call: ApiRequest) -> dict[str, Any]:
+async def get_losses(call: ApiRequest) -> LossesBody:
     """Return all losses of one topic or of all, with one page of their records."""
     brokers = brokers_of(call.cluster)
     report = brokers.losses.report(call.given["topic"])
@@ -94,49 +94,50 @@ async def get_losses(call: ApiRequest) -> dict[str, Any]:
     replay = await _describe_replay(brokers, report.losses) if has_replay else None
     count = size = 0
     for index, record in _records_after(report.losses, skip) if limit else ():
-        bodies[index]["records"].append(describe_record(record))
+        bodies[index].records.append(RecordBody(**describe_record(record)))
         count += 1
         size += sum(len(part or b"") for part in (record.key, record.value, *(value for _, value in record.headers)))
         if count == limit or size >= FETCH_BYTES_MAX:
             break
         if count % _RECORDS_AT_ONCE == 0:
             await asyncio.sleep(0)
-    kept = sum(body["count"] - body["not_kept"] for body in bodies)
-    return {
-        "losses": bodies,
-        "doubts": [f"{partition} {reason}" for partition, reason in (report.unsettled | report.unknown).items()],
-        "problem": describe_unknown(report.unknown) if report.unknown else None,
-        "next_skip": skip + count if skip + count < kept else None,
-        "replay": replay,
-    }
+    kept = sum(body.count - body.not_kept for body in bodies)
+    return LossesBody(
+        losses=bodies,
+        doubts=[f"{partition} {reason}" for partition, reason in (report.unsettled | report.unknown).items()],
+        problem=describe_unknown(report.unknown) if report.unknown else None,
+        next_skip=skip + count if skip + count < kept else None,
+        replay=replay,
+    )
 
 
-async def _describe_replay(brokers: Brokers, losses: Sequence[Loss]) -> dict[str, Any]:
+async def _describe_replay(brokers: Brokers, losses: Sequence[Loss]) -> ReplayBody:
     plan = ReplayPlan()
     image = brokers.view.commits.newest_image()
     assert image is not None
     for _ in fill_plan(plan, brokers.losses, image, losses, brokers.hosting.clock.wall_ms()):
         await asyncio.sleep(0)
-    return {
-        "count": plan.count,
-        "superseded": plan.superseded,
-        "keyless": plan.keyless,
-        "compression": plan.codec.name.lower(),
-        "configs": {name: str(value) for name, value in plan.configs.items()},
-        "below_min_isr": list(map(str, plan.below_min_isr)),
-    }
+    return ReplayBody(
+        count=plan.count,
+        superseded=plan.superseded,
+        keyless=plan.keyless,
+        compression=plan.codec.name.lower(),
+        configs={name: str(value) for name, value in plan.configs.items()},
+        below_min_isr=list(map(str, plan.below_min_isr)),
+    )
 
 
-def _describe_loss(loss: Loss) -> dict[str, Any]:
+def _describe_loss(loss: Loss) -> LossBody:
     event = loss.event
-    names = ("topic", "partition", "start_offset", "end_offset", "count", "reason", "setting")
-    fields = {name: getattr(event, name) for name in names}
     counts: Counter[str] = Counter()
     for lost in loss.batches:
         for group, end in lost.commits.items():
             counts[group] += lost.count_below(end)
-    fields["committed_by"] = [{"group": group, "count": count} for group, count in sorted(counts.items()) if count]
-    return {**fields, "cause": event.cause(), "text": str(event), "not_kept": loss.not_kept, "records": []}
+    committed = [CommittedBody(group, count) for group, count in sorted(counts.items()) if count]
+    span = event.start_offset, event.end_offset, event.count
+    return LossBody(
+        *loss.partition, *span, event.reason, event.cause(), event.setting, str(event), loss.not_kept, committed, []
+    )
 
 
 def _records_after(losses: Iterable[Loss], skip: int) -> Iterator[tuple[int, Record]]:

@@ -1,19 +1,21 @@
 """The routes that list the records which a group has missed."""
 
+from __future__ import annotations
+
 import asyncio
 from collections.abc import Iterator
 from dataclasses import asdict
-from typing import Annotated, Any
+from typing import Annotated
 
-from minikafka.cluster.internals import brokers_of, waits_of
-from minikafka.cluster.missed.missed_range import MissedRange, MissReason
-from minikafka.cluster.waits.group_misses import find_misses
-from minikafka.core.base.ids import TopicPartition
-from minikafka.http.route import ApiRequest
-from minikafka.http.structs import Count, Fields, Id, Name, openapi_description
+from minikafka.http.struct_parts import Count, Fields, Id, Name, openapi_description
 lazy from minikafka.cluster.findings.finding import Finding
 lazy from minikafka.cluster.findings.sentences import write_finding
+lazy from minikafka.cluster.internals import brokers_of, waits_of
+lazy from minikafka.cluster.missed.missed_range import MissedRange, MissReason
 lazy from minikafka.cluster.reports.missed_report import total_misses
+lazy from minikafka.cluster.waits.group_misses import find_misses
+lazy from minikafka.core.base.ids import TopicPartition
+lazy from minikafka.http.route import ApiRequest
 
 
 class MissedQuery(Fields):
@@ -78,12 +80,12 @@ class MissedTotalsBody(Fields):
     offline: Annotated[list[str], openapi_description("Partitions without a leader, whose totals are incomplete.")]
 
 
-async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
+async def get_missed_totals(call: ApiRequest) -> MissedTotalsBody:
     """Return the numbers of missed records, by group, topic and reason."""
     brokers, wanted = brokers_of(call.cluster), call.given["group"]
     brokers.view.image()  # raises an error if the topics are unknown
-    totals: list[dict[str, Any]] = []
-    uncertain: list[dict[str, Any]] = []
+    totals: list[MissedTotalBody] = []
+    uncertain: list[MissedTotalBody] = []
     doubts = []
     offline: set[TopicPartition] = set()
     brokers.clients.guard.require_intact()
@@ -92,36 +94,40 @@ async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
         totals += _describe_totals(name, misses.certain, "has missed", with_ranges=wanted is not None)
         uncertain += _describe_totals(name, misses.uncertain, "may have missed", with_ranges=wanted is not None)
         if (uncertainty := misses.describe_uncertainty()) or misses.offline:
-            doubts.append({"group_id": name, "uncertainty": uncertainty, "offline": list(map(str, misses.offline))})
+            doubts.append(
+                MissedDoubtBody(group_id=name, uncertainty=uncertainty, offline=list(map(str, misses.offline)))
+            )
         offline.update(misses.offline)
         await asyncio.sleep(0)  # a group takes about a millisecond, and the brokers share this loop
-    return {"totals": totals, "uncertain": uncertain, "doubts": doubts, "offline": list(map(str, sorted(offline)))}
+    return MissedTotalsBody(totals=totals, uncertain=uncertain, doubts=doubts, offline=list(map(str, sorted(offline))))
 
 
-def _describe_totals(name: str, ranges: list[MissedRange], verb: str, *, with_ranges: bool) -> Iterator[dict[str, Any]]:
+def _describe_totals(
+    name: str, ranges: list[MissedRange], verb: str, *, with_ranges: bool
+) -> Iterator[MissedTotalBody]:
     for total in total_misses(ranges):
-        yield {
-            "group_id": name,
-            "topic": total.topic,
-            "reason": total.reason,
-            "records": total.records,
-            "text": write_finding(Finding(total.state(name, verb))),
-            "ranges": list(map(_describe_range, total.ranges)) if with_ranges else None,
-        }
+        yield MissedTotalBody(
+            group_id=name,
+            topic=total.topic,
+            reason=total.reason,
+            records=total.records,
+            text=write_finding(Finding(total.state(name, verb))),
+            ranges=list(map(_describe_range, total.ranges)) if with_ranges else None,
+        )
 
 
-def _describe_range(missed: MissedRange) -> dict[str, Any]:
-    return {**asdict(missed), "cause": missed.cause}
+def _describe_range(missed: MissedRange) -> MissedRangeBody:
+    return MissedRangeBody(**asdict(missed), cause=missed.cause)
 
 
-async def get_missed(call: ApiRequest) -> dict[str, Any]:
+async def get_missed(call: ApiRequest) -> MissedBody:
     """Return the certain and the uncertain ranges of a group."""
     name = call.given["group"]
     misses = waits_of(call.cluster).misses_of_existing_group(name)
-    return {
-        "group": name,
-        "missed": list(map(_describe_range, misses.certain)),
-        "uncertain": list(map(_describe_range, misses.uncertain)),
-        "uncertainty": misses.describe_uncertainty(),
-        "offline": list(map(str, misses.offline)),
-    }
+    return MissedBody(
+        group=name,
+        missed=list(map(_describe_range, misses.certain)),
+        uncertain=list(map(_describe_range, misses.uncertain)),
+        uncertainty=misses.describe_uncertainty(),
+        offline=list(map(str, misses.offline)),
+    )

@@ -5,6 +5,8 @@ from typing import Any
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http import structs
+from minikafka.http.coordinator_queries import GroupsBody, TransactionsBody
+from minikafka.http.duplicate_causes import DuplicatesBody
 from minikafka.http.feed import EventListener
 from minikafka.http.openapi import describe_api
 from minikafka.http.replica_structs import ReplicaRecordBody, ReplicaRecordQuery, ReplicasBody, ReplicasQuery
@@ -19,7 +21,7 @@ from minikafka.http.routes import (
     views,
 )
 from minikafka.http.routes.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
-from minikafka.http.routes.duplicate_routes import DuplicatesBody, DuplicatesQuery, get_duplicates
+from minikafka.http.routes.duplicate_routes import DuplicatesQuery, get_duplicates
 from minikafka.http.routes.loss_routes import LossesBody, LossesQuery, get_losses
 from minikafka.http.routes.missed_routes import (
     MissedBody,
@@ -56,17 +58,17 @@ async def get_events(call: ApiRequest) -> EventListener:
 
 _READING = (
     Route("GET", "/v1/cluster", "cluster", "Show the controller, the brokers, counts and the schema registry's URL.",
-          views.get_cluster, structs.ClusterBody),
+          views.get_cluster, views.ClusterBody),
     Route("GET", "/v1/summary", "summary", "Describe the cluster in a few lines, with the likely causes of a failure.",
           get_summary, SummaryBody, query=SummaryQuery),
     Route("GET", "/v1/brokers", "brokers", "List the brokers.", views.get_brokers,
-          structs.BrokersBody),
+          views.BrokersBody),
     Route("GET", "/v1/brokers/{broker}", "broker", "Show one broker.", views.get_broker,
-          structs.BrokerBody, errors=(404,)),
-    Route("GET", "/v1/topics", "topics", "List the topics.", views.get_topics, structs.TopicsBody,
-          query=structs.TopicsQuery),
+          views.BrokerBody, errors=(404,)),
+    Route("GET", "/v1/topics", "topics", "List the topics.", views.get_topics, views.TopicsBody,
+          query=views.TopicsQuery),
     Route("GET", "/v1/topics/{topic}", "topic", "Show a topic, its partitions and replicas.",
-          views.get_topic, structs.TopicBody, errors=(404,)),
+          views.get_topic, views.TopicBody, errors=(404,)),
     Route("GET", _REPLICAS, "replicas", "Show the log of each replica, also of brokers that are down.",
           get_replicas, ReplicasBody, query=ReplicasQuery, errors=(404,)),
     Route("GET", f"{_REPLICAS}/{{broker}}/record", "replica_record",
@@ -77,15 +79,15 @@ _READING = (
     Route("GET", "/v1/duplicates", "duplicates", "List the records that a topic has twice, and why.",
           get_duplicates, DuplicatesBody, query=DuplicatesQuery, errors=(404,), seconds=None),
     Route("GET", "/v1/groups", "groups", "List all groups with members, offsets and lag.",
-          views.get_groups, structs.GroupsBody),
+          views.get_groups, GroupsBody),
     Route("GET", "/v1/groups/missed", "missed_records", "List the records that a group has missed, and why.",
           get_missed, MissedBody, query=MissedQuery, errors=(404,)),
     Route("GET", "/v1/groups/missed-totals", "missed_totals", "Count the records that each group has missed.",
           get_missed_totals, MissedTotalsBody, query=MissedTotalsQuery),
     Route("GET", "/v1/transactions", "transactions", "List transactional ids with their state.",
-          views.get_transactions, structs.TransactionsBody),
+          views.get_transactions, TransactionsBody),
     Route("GET", "/v1/faults", "faults", "List the request faults.",
-          fault_routes.list_faults, structs.FaultsBody),
+          fault_routes.list_faults, fault_routes.FaultsBody),
     Route("GET", "/v1/requests", "requests", "List the most recent client requests, newest last.",
           fault_routes.list_requests, structs.RequestsBody, query=structs.RequestsQuery, errors=(404, 409)),
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
@@ -101,7 +103,7 @@ _READING = (
 
 _CHANGING = (
     Route("POST", "/v1/topics", "create_topic", "Create a topic, and wait for its leaders.",
-          actions.create_topic, structs.TopicBody, status=201, body=structs.NewTopicBody,
+          actions.create_topic, views.TopicBody, status=201, body=structs.NewTopicBody,
           errors=(409, 504), seconds=None),
     Route("DELETE", "/v1/topics/{topic}", "delete_topic", "Delete a topic and its records.",
           actions.delete_topic, structs.DoneBody, errors=(404, 504), seconds=None),
@@ -110,7 +112,7 @@ _CHANGING = (
           "Advance the brokers' clocks, and wait for the work that becomes due.",
           actions.advance_clock, structs.DoneBody, body=structs.AdvanceBody, seconds=None),
     Route("POST", "/v1/faults", "add_fault", "Make client requests fail, wait or get lost.",
-          fault_routes.add_fault, structs.FaultBody, status=201, body=structs.NewFaultBody,
+          fault_routes.add_fault, fault_routes.FaultBody, status=201, body=fault_routes.NewFaultBody,
           errors=(404,)),
     Route("DELETE", "/v1/faults", "remove_faults", "Remove all request faults.",
           fault_routes.remove_faults, structs.DoneBody),

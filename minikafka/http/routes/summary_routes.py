@@ -1,12 +1,12 @@
 """The route of the summary, and the likely causes that a failed wait adds to its error."""
 
-from typing import Annotated, Any
+from typing import Annotated
 
-from minikafka.cluster.internals import reports_of
 from minikafka.core.base.words import label_causes
-from minikafka.http.route import ApiRequest
-from minikafka.http.structs import Fields, Id, Name, openapi_description
+from minikafka.http.struct_parts import Fields, Id, Name, openapi_description
 lazy from minikafka.cluster.findings.sentences import write_finding
+lazy from minikafka.cluster.internals import reports_of
+lazy from minikafka.http.route import ApiRequest
 
 
 class SummaryQuery(Fields):
@@ -34,17 +34,17 @@ class SummaryBody(Fields):
     ]
 
 
-async def get_summary(call: ApiRequest) -> dict[str, Any]:
+async def get_summary(call: ApiRequest) -> SummaryBody:
     """Return the summary, and its likely causes by themselves."""
     summary, name = reports_of(call.cluster).summarize(), call.given["group"]
     causes, group = summary.causes(name), None if name is None else summary.facts.groups.get(name)
-    return {
-        "text": summary.write(),
-        "causes": list(map(write_finding, causes)),
-        "kinds": [each.kind for each in causes],
-        "doubts": summary.describe_doubts(name),
-        "partitions": [] if group is None else [each._asdict() for each in group.offsets],
-    }
+    return SummaryBody(
+        text=summary.write(),
+        causes=list(map(write_finding, causes)),
+        kinds=[each.kind for each in causes],
+        doubts=summary.describe_doubts(name),
+        partitions=[] if group is None else [SummaryPartitionBody(*each) for each in group.offsets],
+    )
 
 
 def describe_likely_causes(call: ApiRequest) -> list[str]:

@@ -6,14 +6,14 @@ from typing import Annotated, Any
 
 from msgspec import Meta
 
-from minikafka.broker.net.http.errors import bad_request
-from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.runtime.long_work import run_in_turns
-from minikafka.core.base.ids import TopicPartition
-from minikafka.http.route import ApiRequest
-from minikafka.http.structs import Count, Fields, Name, openapi_description
+from minikafka.http.struct_parts import Count, Fields, Name, openapi_description
+lazy from minikafka.broker.net.http.errors import bad_request
+lazy from minikafka.cluster.internals import brokers_of
+lazy from minikafka.cluster.runtime.long_work import run_in_turns
 lazy from minikafka.cluster.tracing.search import Progress
 lazy from minikafka.cluster.tracing.trace_text import trace_offset, trace_text
+lazy from minikafka.core.base.ids import TopicPartition
+lazy from minikafka.http.route import ApiRequest
 
 
 class TraceQuery(Fields):
@@ -54,7 +54,7 @@ class HistoryBody(Fields):
     text: Annotated[str, openapi_description("Its lines in a trace. Their wording is for people.")]
 
 
-async def get_trace(call: ApiRequest) -> dict[str, Any]:
+async def get_trace(call: ApiRequest) -> TraceBody:
     """Return the history of each record that contains a text."""
     query = text, topic = _parse_query(call)
     progress = call.server.traces[query] = Progress()
@@ -62,13 +62,13 @@ async def get_trace(call: ApiRequest) -> dict[str, Any]:
         trace = await run_in_turns(trace_text(brokers_of(call.cluster), text, topic, progress))
     finally:
         call.server.traces.pop(query, None)
-    return trace._asdict()
+    return TraceBody(trace.text, trace.matches)
 
 
-async def get_trace_progress(call: ApiRequest) -> dict[str, Any]:
+async def get_trace_progress(call: ApiRequest) -> TraceProgressBody:
     """Return how far a running trace has got."""
     progress = call.server.traces.get(_parse_query(call))
-    return {"searched": 0, "total": 0} if progress is None else vars(progress)
+    return TraceProgressBody(0, 0) if progress is None else TraceProgressBody(progress.searched, progress.total)
 
 
 def _parse_query(call: ApiRequest) -> tuple[bytes, str | None]:

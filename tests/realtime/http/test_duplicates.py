@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, KafkaError
+from minikafka.http.duplicate_causes import DuplicatesBody
 from minikafka.http.fields import validate_value
-from minikafka.http.routes.duplicate_routes import DuplicatesBody
 from tests.support.http_api import Api, api_of
 
 

@@ -67,6 +67,14 @@ def test_expectation_fails_if_no_request_meets_the_fault():
 
 
 @pytest.mark.long
+def test_held_request_is_released_when_its_fault_ends():
+    row, unmet = run('do = "fail_next", api = "Produce", hold = true, seconds = 2')
+    assert (row.lost, unmet) == (0, [])
+    assert 1.5 < row.longest_pause_s < 2.5
+    assert "repeat" not in row.sentence
+
+
+@pytest.mark.long
 def test_default_load_waits_for_the_request_that_a_fault_is_meant_for():
     row, unmet = run('do = "lose_response", api = "OffsetCommit"', GROUP)
     assert (row.not_covered, unmet) == ({}, [])

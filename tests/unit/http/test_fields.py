@@ -5,9 +5,10 @@ from typing import Any
 import pytest
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import Blob, parse_url_parameter, validate_value
+from minikafka.http.fields import parse_url_parameter, validate_value
 from minikafka.http.routes.route_table import ROUTES
-from minikafka.http.structs import AdvanceBody, Count, Fields, Name, NewRecordsBody, NewTopicBody
+from minikafka.http.struct_parts import Blob, Count, Fields, Name
+from minikafka.http.structs import AdvanceBody, NewRecordsBody, NewTopicBody
 
 FETCH = next(each.parameters for each in ROUTES if each.name == "fetch")
 

@@ -6,8 +6,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.http.fields import Blob, validate_value
+from minikafka.http.fields import validate_value
 from minikafka.http.media import Media, decode, encode, negotiate_media, parse_content_type
+from minikafka.http.struct_parts import Blob
 
 BOTH: tuple[Media, Media] = ("json", "msgpack")
 

@@ -5,6 +5,7 @@ import re
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
 from minikafka.core.quotas.quota_manager import ClientRate
+from minikafka.http.coordinator_queries import GroupBody, GroupOffsetBody
 from minikafka.http.metrics import METRICS, Metrics
 
 LINE = re.compile(r'([a-z_]+)(?:\{(?:[a-z]+="(?:[^"\\\n]|\\["\\n])*",?)*\})? (-?\d+)')
@@ -26,8 +27,8 @@ def text() -> str:
     topic = TopicState("orders", "id", False, {}, (partition,), ({1: 321},))
     brokers = (BrokerState(1, "paused", True, "h", 9, None), BrokerState(2, "down", None, None, None, None))
     state = Overview("c", None, 7, brokers, {"orders": topic}, 0)
-    offset = {"topic": "orders", "partition": 0, "committed_offset": 5, "lag": 3}
-    group = {"group_id": 'a"b\\c\nd\ud800', "offsets": [offset]}
+    offset = GroupOffsetBody("orders", 0, committed_offset=5, metadata=None, high_watermark=8, lag=3)
+    group = GroupBody('a"b\\c\nd\ud800', "classic", "consumer", "Empty", 1, [], [offset])
     metrics = Metrics(state, [group], {("topics", 200): 2})
     metrics.add_partition(partition, topic.log_bytes[0])
     for name in ("produce_byte_rate", "fetch_byte_rate", "request_time"):

@@ -4,7 +4,7 @@ import pytest
 
 from minikafka.broker.net.http.errors import HttpError
 from minikafka.http.route import Route, find_route, read_parameters
-from minikafka.http.structs import Fields
+from minikafka.http.struct_parts import Fields
 
 
 class Page(Fields):

@@ -1,41 +1,43 @@
 """What `minikafka top` draws, from two snapshots."""
 
-from collections.abc import Mapping
-from typing import Any
+from msgspec.structs import replace
 
 from minikafka.cli.control.cluster_state import Snapshot
 from minikafka.cli.control.top import lay_out_dashboard
+from minikafka.http.coordinator_queries import GroupBody, GroupMemberBody, GroupOffsetBody
+from minikafka.http.routes.views import BrokerBody, ClusterBody, PartitionBody, ReplicaBody, TopicBody
 
-CLUSTER = {
-    "bootstrap_servers": "127.0.0.1:9092",
-    "controller": 1,
-    "brokers": [1, 2, 3],
-    "brokers_up": [1, 3],
-    "partitions": 2,
-    "under_replicated_partitions": 1,
-    "leaderless_partitions": 0,
-}
+CLUSTER = ClusterBody("c", "127.0.0.1:9092", None, 1, [], None, None, 0, [1, 2, 3], [1, 3], 1, 2, 0, 1)
 BROKERS = [
-    {"id": 1, "state": "up", "fenced": False, "controller": True, "leads": 2, "host": "h",
-     "port": 9},
-    {"id": 2, "state": "down", "fenced": True, "controller": False, "leads": 0, "host": None,
-     "port": None},
-]  # fmt: skip
+    BrokerBody(1, "up", None, fenced=False, controller=True, host="h", port=9, rack=None, leads=2),
+    BrokerBody(2, "down", None, fenced=True, controller=False, host=None, port=None, rack=None, leads=0),
+]
 
 
-def partition(number: int, end: int, **changed: object) -> dict[str, Any]:
-    """Return a partition with three replicas and leader 1, as in the API's response."""
-    logs = [{"broker": each, "log_end_offset": end, "high_watermark": end} for each in (1, 2, 3)]
-    state = {"partition": number, "leader": 1, "leader_epoch": 4, "replicas": [1, 2, 3],
-             "isr": [1, 2, 3], "logs": logs}  # fmt: skip
-    return {**state, **changed}
+def log(broker, end, high_watermark):
+    return ReplicaBody(broker, 0, end, high_watermark, high_watermark, 0)
 
 
-def snapshot(seconds: float, *partitions: Mapping[str, Any], **more: Any) -> Snapshot:
+def partition(number, end, **changed):
+    """Return a partition with three replicas, leader 1 and leader epoch 4."""
+    logs = [log(each, end, end) for each in (1, 2, 3)]
+    return replace(PartitionBody(number, 1, 4, 0, [1, 2, 3], [1, 2, 3], [], logs), **changed)
+
+
+def topic(name, partitions):
+    return TopicBody(name, "id", internal=False, config={}, partitions=list(partitions))
+
+
+def group(name, state, members, lags):
+    offsets = [GroupOffsetBody("orders", number, 0, None, lag, lag) for number, lag in enumerate(lags)]
+    return GroupBody(
+        name, "classic", "consumer", state, 1, [GroupMemberBody("m", None, "c", "h", [])] * members, offsets
+    )
+
+
+def snapshot(seconds, *partitions, groups=()):
     """Return a snapshot of a topic of these partitions."""
-    topics = [{"name": "orders", "partitions": partitions}]
-    groups = more.get("groups", [])
-    return Snapshot(seconds, more.get("cluster", CLUSTER), BROKERS, topics, groups)
+    return Snapshot(seconds, CLUSTER, BROKERS, [topic("orders", partitions)], groups)
 
 
 def drawn(before: Snapshot | None, now: Snapshot, height: int | None = None) -> list[str]:
@@ -64,8 +66,7 @@ def test_top_computes_records_per_second_from_two_consecutive_snapshots() -> Non
 
 def test_replica_column_marks_the_leader_lag_and_down_replicas() -> None:
     """`*` marks the leader, `-7` the lag, `x` a replica that is down."""
-    logs = [{"broker": 1, "log_end_offset": 9, "high_watermark": 7},
-            {"broker": 2, "log_end_offset": 2, "high_watermark": 2}]  # fmt: skip
+    logs = [log(1, 9, 7), log(2, 2, 2)]
     lines = drawn(None, snapshot(0, partition(0, 0, isr=[1], logs=logs)))
     assert line_of(lines, "orders-0") == ["orders-0", "1", "4", "1*", "2-7", "3x", "7"]
 
@@ -91,31 +92,19 @@ def test_unhealthy_partitions_are_listed_before_busy_ones() -> None:
 
 def test_top_shows_group_lag_and_does_not_render_names_as_markup() -> None:
     """The lag is a sum; rich does not read square brackets as markup."""
-    group = {
-        "group_id": "[red]shop[/red]",
-        "type": "classic",
-        "state": "Stable",
-        "members": [{}],
-        "offsets": [{"lag": 1_000}, {"lag": 234}],
-    }
-    lines = drawn(None, snapshot(0, partition(0, 5), groups=[group]))
+    shop = group("[red]shop[/red]", "Stable", 1, [1_000, 234])
+    lines = drawn(None, snapshot(0, partition(0, 5), groups=[shop]))
     assert line_of(lines, "[red]shop[/red]")[1:] == ["classic", "Stable", "1", "1,234"]
 
 
 def test_lag_is_unknown_if_that_of_one_partition_is() -> None:
-    group = {
-        "group_id": "shop",
-        "type": "classic",
-        "state": "Empty",
-        "members": [],
-        "offsets": [{"lag": 0}, {"lag": None}],
-    }
-    assert line_of(drawn(None, snapshot(0, partition(0, 5), groups=[group])), "shop")[-1] == "unknown"
+    shop = group("shop", "Empty", 0, [0, None])
+    assert line_of(drawn(None, snapshot(0, partition(0, 5), groups=[shop])), "shop")[-1] == "unknown"
 
 
 def test_frame_with_long_names_fits_the_terminal_and_cuts_none() -> None:
     name = "billing.invoices.created.by.the.nightly.batch.job.v1"
-    topics = [{"name": name, "partitions": [partition(number, 5) for number in range(40)]}]
+    topics = [topic(name, [partition(number, 5) for number in range(40)])]
     lines = list(map("".join, lay_out_dashboard(None, Snapshot(0, CLUSTER, BROKERS, topics, []), 80, 24)))
     assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
@@ -124,5 +113,5 @@ def test_frame_with_long_names_fits_the_terminal_and_cuts_none() -> None:
 
 
 def test_partitions_of_a_dead_leader_count_as_leaderless_before_an_election() -> None:
-    brokers = [BROKERS[0], {**BROKERS[1], "fenced": False, "leads": 2}]
+    brokers = [BROKERS[0], replace(BROKERS[1], fenced=False, leads=2)]
     assert "2 leaderless partitions" in drawn(None, Snapshot(0, CLUSTER, brokers, [], []))[0]

@@ -10,6 +10,7 @@ import pytest
 from minikafka import __version__
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.terminal.failures import CommandFailed
+from minikafka.http.routes.summary_routes import SummaryBody
 
 pytestmark = pytest.mark.realtime
 
@@ -51,7 +52,7 @@ def test_unexpected_server_response_gives_a_clear_error(answer: bytes, said: str
     with server(answer) as url:
         api = ApiClient("minikafka x", url, 5.0)
         with pytest.raises(CommandFailed, match=said):
-            api.get("/")
+            api.get("/", object)
         api.close()
 
 
@@ -67,7 +68,16 @@ def test_unknown_route_names_the_release_of_the_cluster_if_it_differs(version: s
     with server(unknown, http(200, b'{"info": {"version": "%b"}}' % version.encode())) as url:
         api = ApiClient("minikafka x", url, 5.0)
         with pytest.raises(CommandFailed, match=said):
-            api.get("/v1/summary")
+            api.get("/v1/summary", SummaryBody)
+        api.close()
+
+
+def test_answer_with_other_fields_names_the_release_of_the_cluster() -> None:
+    cluster = http(200, b'{"cluster_id": "c", "bootstrap_servers": "h:1", "schema_registry_url": null, "old": 1}')
+    with server(http(200, b'{"text": ""}'), cluster, http(200, b'{"info": {"version": "0.9.0"}}')) as url:
+        api = ApiClient("minikafka x", url, 5.0)
+        with pytest.raises(CommandFailed, match=r"runs minikafka 0\.9\.0"):
+            api.get("/v1/summary", SummaryBody)
         api.close()
 
 
@@ -75,5 +85,5 @@ def test_silent_server_times_out() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         api = ApiClient("minikafka x", f"http://127.0.0.1:{listener.getsockname()[1]}", 0.05)
         with pytest.raises(CommandFailed, match="did not answer in time"):
-            api.get("/")
+            api.get("/", object)
         api.close()
