@@ -63,7 +63,9 @@ def test_isolated_leader_loses_records_only_with_acks_1(run, capsys):
     assert (every["lost"], every["unmet"], every["violations"]) == (0, [], [])
     assert 9 <= every["longest_pause_s"] <= every["latency_ms"]["max"] / 1000 + 0.01
     story = [text for _, text in one["story"]["steps"]]
-    assert [each.split()[2] for each in story[:-1] if "due" not in each] == ["was", "acknowledged", "became"]
+    fault, acknowledgement, election = (each for each in story[:-1] if "due" not in each)
+    assert fault == f"As planned, {one['faults'][0]['text']}."
+    assert (acknowledgement.split()[2], election.split()[2]) == ("acknowledged", "became")
     assert "because the leader changed before its successor" in capsys.readouterr().out
     assert [(each["kind"], each["count"]) for each in one["harms"]][:1] == [("lost", one["lost"])]
 
