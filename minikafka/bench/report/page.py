@@ -25,7 +25,8 @@ from minikafka.harness.page import (
 _ROLES_MAX = 100
 _LAYOUT = """
 body { max-width: 68rem } svg.screen { max-width: 62rem; margin: auto }
-.results td.number { white-space: normal } .results tbody tr + tr { border-top: 1px solid var(--line) }
+.results td { white-space: nowrap } .results td.number { white-space: normal }
+.results tbody tr + tr { border-top: 1px solid var(--line) }
 details.panel { margin: .35rem 0; padding: .4rem .75rem } details.panel > summary { margin: 0; font-weight: 600 }
 li { margin: .3rem 0 }
 """
