@@ -222,11 +222,7 @@ def partition_for_each_key(plan: ProducerPlan, partitions: int) -> list[int]:
 
 def acks_of(plan: ProducerPlan) -> int:
     """Return 0, 1, or -1 for all; without the setting, the default of the library."""
-    default = -1
-    if plan.client == "kafka-python":
-        default = library_default(plan, "acks")
-    elif plan.client == "aiokafka" and not is_idempotent(plan):
-        default = 1
+    default = library_default(plan, "acks")
     acks = client_setting_value(plan, "acks", client_setting_value(plan, "request.required.acks", default))
     return -1 if acks == "all" else int(acks)
 
@@ -235,6 +231,8 @@ def library_default(plan: ClientPlan, name: str) -> Any:
     """Return the default of a setting, by Kafka's name; None if it is unknown."""
     if plan.client == "confluent-kafka":
         return _LIBRDKAFKA_DEFAULTS.get(name)
+    if (plan.client, name) == ("aiokafka", "acks"):  # its signature has a placeholder
+        return "all" if isinstance(plan, ProducerPlan) and is_idempotent(plan) else 1
     return _python_client_defaults(plan).get(name.replace(".", "_"))
 
 

@@ -21,7 +21,7 @@ def failover(tmp_path):
             options += ("--virtual",)
         pytest.importorskip(CLIENTS[client])
         file = tmp_path / "o.json"
-        small = ("--faults=1", "--rate=50", f"--client={client}", f"--json={file}")
+        small = ("--faults=1", "--rate=20", f"--client={client}", f"--json={file}")
         assert main(["bench", "failover", *small, *options]) == 0
         return json.loads(file.read_text("utf-8"))["rows"]
 
@@ -39,7 +39,7 @@ def test_killed_leader_loses_records_with_acks_1_but_not_with_acks_all(failover)
 )
 def test_run_on_sockets_shows_the_loss_with_acks_1_or_warns_that_its_counts_can_be_wrong(failover, client):
     """If the machine stalls for longer than the followers' lag just before the kill, no record is at risk."""
-    one, every = failover(client, "--acks=1,all", "--rate=200")
+    one, every = failover(client, "--acks=1,all", "--rate=200", "--defaults=minikafka")
     assert one["lost"] > 0 or any("its counts can be wrong" in note for note in one["notes"]), one["notes"]
     assert every["lost"] == 0
     for row in (one, every):
@@ -110,16 +110,16 @@ def test_min_insync_replicas_given_with_the_config_option_overrides_the_benchmar
 
 
 def test_failover_benchmark_prints_a_table_and_writes_a_json_report_and_an_svg_chart(failover, tmp_path, capsys):
-    options = ("--fault=pause", "--idempotence=on", "--config=broker.session.timeout.ms=1500")
-    # With some seeds, the client waits for the paused broker twice, and a `send` times out.
-    options += ("--seed=1",)
+    options = ("--fault=kill", "--idempotence=on", "--config=broker.session.timeout.ms=3000")
     (row,) = failover("aiokafka", *options, f"--chart={tmp_path / 'o.svg'}", virtual=True)
     printed = capsys.readouterr()
     head, line, sentence, *_ = printed.out.splitlines()
     assert head.split("\t")[:3] == ["acks", "min.insync.replicas", "unclean elections"]
-    assert line.split("\t")[:6] == ["all", "2", "off", "pause", "leader", "aiokafka"]
+    assert line.split("\t")[:6] == ["all", "2", "off", "kill", "leader", "aiokafka"]
     assert sentence.startswith("No acknowledged record was lost.")
     assert printed.err == ""
+    assert 1 < row["new_leader_s"] < 4
+    assert "broker.session.timeout.ms=3000" in row["conditions"][-1]
     assert (row["lost"], row["duplicated"], row["setting"]["acks"]) == (0, 0, "all")
     ElementTree.fromstring((tmp_path / "o.svg").read_text("utf-8"))
 
@@ -155,7 +155,13 @@ def command_and_copy(tmp_path, capsys):
             code = main(["bench", *command, *options])
             results = json.loads(file.read_text("utf-8"))
             del results["changes"]  # a command lists the values of its own options too
-            outcomes.append((code, results["rows"], results, capsys.readouterr()))
+            printed = capsys.readouterr()
+            lines = printed.out.splitlines()
+            if command == [name]:  # only the command names the settings of its file, in its last condition
+                (settings_line,) = {row["conditions"].pop() for row in results["rows"]}
+                (shown,) = (line for line in lines if line.strip() == settings_line)
+                lines.remove(shown)
+            outcomes.append((code, results["rows"], results, lines, printed.err))
         assert outcomes[0] == outcomes[1]
         return outcomes[0][:2]
 

@@ -24,6 +24,20 @@ def outcomes(scenario, **options):
     return values
 
 
+@pytest.mark.parametrize(("is_controller", "kafka_s"), [(False, 10), (True, 4)])
+def test_stopped_broker_waits_for_its_session_unless_it_was_the_controller(is_controller, kafka_s):
+    async def scenario(s):
+        await Requests(s.bootstrap_servers).create_topic("orders", [1, 2, 3])
+        broker = next(each for each in (1, 2, 3) if (each == s.cluster.controller()) == is_controller)
+        await s.cluster.stop(broker)
+        stopped = s.now
+        await s.cluster.restart(broker)
+        await s.cluster.wait_in_sync()
+        return s.now - stopped
+
+    assert outcomes(scenario) == pytest.approx([1, kafka_s], abs=1.5)
+
+
 @pytest.mark.long
 def test_unclean_election_waits_for_its_interval():
     async def scenario(s):
@@ -202,8 +216,10 @@ def test_new_group_coordinator_below_min_isr_serves_offsets_but_fails_heartbeats
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("has_other_producer", "kafka_s"), [(False, 33), (True, 6)])
+@pytest.mark.parametrize(("has_other_producer", "kafka_s"), [(False, 33), (True, 12)])
 def test_refused_completion_waits_for_other_markers_or_the_timeout(has_other_producer, kafka_s):
+    """Without shortcuts, the stopped broker also waits for its former session."""
+
     async def commit(client, producer):
         assert await client.add_to_transaction(producer, "orders") == "NONE"
         await client.until_accepted(ApiKey.END_TXN, producer | {"committed": True}, 3)

@@ -27,6 +27,7 @@ FAILOVER = "followers lag by 150 ms, min.insync.replicas=2"
         ),
         ("unclean", {}, "brokers=4, replica.lag.time.max.ms=2000, acks=all, request.timeout.ms=3000"),
         ("rolling-restart", {}, None),
+        ("rolling-restart", {"producers.config.acks": "1"}, None),
         ("rebalance", {}, None),
     ],
 )
