@@ -20,6 +20,8 @@ A round has three steps. The dispatcher passes each request to the usual handler
 calls `SharedRound.try_join` instead of waiting. `SharedRound.replicate` then waits once for all partitions.
 Finally, the dispatcher sends the responses. A request that cannot join ends the round, and waits on its own.
 
+Other clients wait while a round lasts. `requests/round_limit.py` keeps rounds short beside a light client.
+
 Only a failure of a follower's real disk can interrupt a round. Its requests then wait for the ISR
 together, and none is acknowledged before it is committed.
 """

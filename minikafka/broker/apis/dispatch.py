@@ -26,7 +26,7 @@ from minikafka.core.wire.codec import RequestHeader, decode_header, decode_reque
 from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 from minikafka.core.wire.releases import RELEASES, Release, get_release
-from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.shapes import build_response, field_or_default
 from minikafka.core.wire.similar_produce import SimilarProduceDecoder
 from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.unpatched import asyncio
@@ -167,11 +167,22 @@ class Dispatcher:
         if key == _PRODUCE and connection.has_buffered_bytes and self._may_begin_round(request, context):
             self._share_round(header, request, context, slot, frame)
             return
+        if key == _PRODUCE and not (connection.has_shared_round or connection.has_buffered_bytes):
+            self._traffic.round_limit.on_single_write(connection.record_id, context.received_ms)
         result = self._run_handler(registration, request, context)
         if isinstance(result, Deferred):
-            self._respond_when_done(header, request, result, connection, slot, client_frame)
+            # DIVERGENCE(responses-await-coordinator): librdkafka sends Metadata just before FindCoordinator, and closes
+            # the connection when it has that response. It would lose the second one, and then back off for 50 ms.
+            delays = key == ApiKey.FIND_COORDINATOR and self._awaits_offsets_topic(request)
+            self._respond_when_done(header, request, result, connection, slot, client_frame, delays_responses=delays)
         else:
             self._send_response(header, request, result, slot, client_frame)
+
+    def _awaits_offsets_topic(self, request: Any) -> bool:
+        """Return True if a FindCoordinator request waits while the topic of all groups is being created."""
+        broker = self._broker
+        is_for_group = not field_or_default(request, "key_type", 0)
+        return broker.config.shortcuts_enable and is_for_group and broker.groups.topic not in broker.image.topics
 
     def _may_begin_round(self, request: ProduceRequest, context: RequestContext) -> bool:
         """Return True if nothing can tell a round from serial requests; `shared_rounds` has the reasons."""
@@ -203,25 +214,10 @@ class Dispatcher:
         assert self._followers is not None
         broker = self._broker
         context.shared_round = shared = SharedRound(self._followers, broker.services.turns, broker.clock.wall_ms())
-        connection, time_ms = slot.connection, slot.time_ms
-        registration = REGISTERED[ApiKey.PRODUCE]
-        similar = SimilarProduceDecoder(header, request, frame)
-        joined = []
-        last = None  # the request that could not join
-        while True:
-            result = self._run_handler(registration, request, context)
-            if isinstance(result, Deferred):
-                last = (header, request, result, connection, slot, frame)
-                break
-            joined.append((header, request, result, slot, frame))
-            # Any other frame stays in the buffer, and goes to `on_frame` after the round.
-            if (following := connection.peek_frame()) is None or (decoded := similar.decode(following)) is None:
-                break
-            header, request = decoded
-            frame, slot = following, connection.take_frame(following)
-            slot.time_ms = time_ms
-            context.writes = slot.receipts = []
-            context.appends = slot.appends = []
+        connection = slot.connection
+        connection.has_shared_round = True
+        limit = self._traffic.round_limit.for_round(connection.record_id, context.received_ms)
+        joined, last = self._append_round(header, request, context, slot, frame, limit)
 
         def respond_in_order() -> None:
             for handled in joined:
@@ -231,7 +227,10 @@ class Dispatcher:
 
         def respond_and_unmute(_: object) -> None:
             respond_in_order()
-            connection.unmute()
+            if len(joined) == limit:
+                broker.services.turns.call_in_own_turn(connection.unmute)  # other clients come first
+            else:
+                connection.unmute()
 
         committed = shared.replicate(broker.replicas, context.received_ms + max(0, request.timeout_ms))
         if committed is None:
@@ -239,6 +238,39 @@ class Dispatcher:
         else:
             connection.mute()
             committed.on_done(respond_and_unmute)
+
+    def _append_round(
+        self,
+        header: RequestHeader,
+        request: ProduceRequest,
+        context: RequestContext,
+        slot: ResponseSlot,
+        frame: memoryview,
+        limit: int | None,
+    ) -> tuple[Sequence[tuple[Any, ...]], tuple[Any, ...] | None]:
+        """Return the arguments for the responses of the requests that have joined, and of one that could not."""
+        connection, time_ms = slot.connection, slot.time_ms
+        registration = REGISTERED[ApiKey.PRODUCE]
+        similar = SimilarProduceDecoder(header, request, frame)
+        joined = []
+        last = None
+        while True:
+            result = self._run_handler(registration, request, context)
+            if isinstance(result, Deferred):
+                last = (header, request, result, connection, slot, frame)
+                break
+            joined.append((header, request, result, slot, frame))
+            if len(joined) == limit:
+                break
+            # Any other frame stays in the buffer, and goes to `on_frame` after the round.
+            if (following := connection.peek_frame()) is None or (decoded := similar.decode(following)) is None:
+                break
+            header, request = decoded
+            frame, slot = following, connection.take_frame(following)
+            slot.time_ms = time_ms
+            context.writes = slot.receipts = []
+            context.appends = slot.appends = []
+        return joined, last
 
     def _respond_when_done(
         self,
@@ -248,6 +280,8 @@ class Dispatcher:
         connection: Connection,
         slot: ResponseSlot,
         client_frame: memoryview | None,
+        *,
+        delays_responses: bool = False,
     ) -> None:
         """Respond when the value is set.
 
@@ -256,7 +290,7 @@ class Dispatcher:
         """
         mutes = client_frame is not None and not result.done
         if mutes:
-            connection.mute()
+            connection.mute(delays_responses=delays_responses)
 
         def on_handler_done(done: Deferred[Any]) -> None:
             self._respond_or_close(header, request, done, slot, client_frame)

@@ -179,6 +179,8 @@ class Connection(asyncio.BufferedProtocol):
     has_received_end = False
     on_delivered: Callable[[list[Any]], None] | None = None
     transit: Transit | None = None
+    has_shared_round = False
+    _delays_responses = False
 
     def __init__(
         self,
@@ -435,13 +437,17 @@ class Connection(asyncio.BufferedProtocol):
         self._slots.append(slot)
         self.close_after_earlier_responses(slot, reason)
 
-    def mute(self) -> None:
+    def mute(self, *, delays_responses: bool = False) -> None:
         """Handle no further request until `unmute`, as Kafka does while a request is under way.
 
         Each call needs an `unmute` of its own. Reading goes on until the buffer is full, so that a
         closed connection is noticed.
+
+        Args:
+            delays_responses: also keep the responses that are ready from being written.
         """
         self._mutes += 1
+        self._delays_responses |= delays_responses
 
     def peek_frame(self) -> memoryview | None:
         """Return a copy of the next frame, if it is valid and has arrived completely."""
@@ -514,6 +520,9 @@ class Connection(asyncio.BufferedProtocol):
         This begins after the current step, because the handler of an earlier request may be in the
         middle of its responses.
         """
+        if self._delays_responses:
+            self._delays_responses = False
+            self.schedule_flush()
         if self._mutes:
             self._mutes -= 1
             if not self._mutes and (self._filled or self._postponed or self._reading_paused):
@@ -686,7 +695,11 @@ class Connection(asyncio.BufferedProtocol):
         Unwritten responses need little memory: they refer to batches of the log.
         """
         slots = self._slots
-        while slots and slots[0].done and not (self._writing_paused or self.closed or self._held):
+        while (
+            slots
+            and slots[0].done
+            and not (self._writing_paused or self.closed or self._held or self._delays_responses)
+        ):
             slot = slots.popleft()
             buffers, receipts = list(slot.buffers), list(slot.receipts or ())
             size = 0

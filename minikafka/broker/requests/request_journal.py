@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from minikafka.broker.requests.fetched_offsets import FetchedRange, fetched_ranges
 from minikafka.broker.requests.idle_requests import IdleRequests
 from minikafka.broker.requests.request_parts import topics_named_in
+from minikafka.broker.requests.round_limit import RoundLimit
 from minikafka.core.wire.codec import RequestHeader, decode_header
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.message_fields import replace_fields
@@ -280,7 +281,7 @@ def entries_of(sections: Iterable[JournalSection]) -> list[Entry]:
 
 
 class ClientTraffic:
-    """The request journal and the fault rules, which all brokers of a cluster share.
+    """The request journal, the fault rules and the limit of rounds, which all brokers of a cluster share.
 
     Attributes:
         rules: None until the first rule is added, so that most clusters never import them.
@@ -293,6 +294,7 @@ class ClientTraffic:
         self.rules: FaultRules | None = None
         self.rules_added = 0
         self.rule_listeners: list[RuleListener] = []
+        self.round_limit = RoundLimit()
 
     def record_refusal(
         self, broker: int, wall_ms: Callable[[], int], client_id: str | None, reason: str, frame: memoryview | None

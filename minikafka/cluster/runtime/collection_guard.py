@@ -32,7 +32,7 @@ _GC: Any = new_instance_of_c_module("gc")
 _CALLBACKS = gc.callbacks
 
 FULL_COLLECTION_OBJECTS = 50_000
-"""The main thread collects all generations after our threads have spared so many objects."""
+"""The main thread collects all generations after our threads have spared so many objects in the middle one."""
 
 BLOCKED_MAIN_THREAD_OBJECTS = 200_000
 BLOCKED_MAIN_THREAD_S = 30.0
@@ -79,14 +79,23 @@ class _PostponedCollections:
     """Makes up for the collections that have freed nothing."""
 
     def __init__(self) -> None:
-        self._spared = 0  # the new objects in such collections, since the last full one
+        self._spared = (
+            0  # the objects that such collections have moved to the oldest generation, since the last full one
+        )
+        self._is_full_due = False
         self._heap_factor = 1.0
         self._is_heap_measured = False
         self._requested_s: float | None = None
         self._main_thread_call = MainThreadCall(self._collect_in_main_thread)
 
-    def add(self, new_objects: int) -> None:
-        self._spared += new_objects
+    def add(self, generation: int) -> None:
+        new_objects, young_collections, _ = _GC.get_count()
+        if generation:
+            self._spared += new_objects * (young_collections + 1)
+            self._is_full_due |= generation == 2
+        elif young_collections < _GC.get_threshold()[1] - 1:
+            # The main thread collects the middle generation only when that is due, because each time hastens a full collection.
+            return
         requested_s = self._requested_s
         if requested_s is None:
             self._requested_s = monotonic_s()
@@ -105,7 +114,7 @@ class _PostponedCollections:
             return
         if self._has_spared(FULL_COLLECTION_OBJECTS) and not self._is_heap_measured:
             self._measure_heap()  # only once, because later garbage would postpone its own collection
-        if self._has_spared(FULL_COLLECTION_OBJECTS):
+        if self._is_full_due or self._has_spared(FULL_COLLECTION_OBJECTS):
             self._collect_all_generations()
         else:
             _GC.collect(1)  # the survivors of the youngest generation have moved there
@@ -116,7 +125,7 @@ class _PostponedCollections:
 
     def _collect_all_generations(self) -> None:
         _GC.collect()
-        self._spared = 0
+        self._spared, self._is_full_due = 0, False
         self._measure_heap()
 
     def _measure_heap(self) -> None:
@@ -130,7 +139,7 @@ def _hold_objects(phase: str, info: dict[str, int]) -> _CallWhenDropped | None:
         _CALLBACKS.remove(_hold_objects)
     if phase != "start" or _CALLBACK not in _CALLBACKS:  # the last cluster has closed just now
         return None
-    _POSTPONED.add(_GC.get_count()[0])
+    _POSTPONED.add(info["generation"])
     steps = map(_GC.get_objects, range(info["generation"], -1, -1))
     return _CallWhenDropped(partial(_HELD.extend, steps))
 

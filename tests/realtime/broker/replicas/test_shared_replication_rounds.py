@@ -5,6 +5,7 @@ import random
 import pytest
 
 from minikafka import Cluster
+from minikafka.broker.requests import round_limit
 from minikafka.cluster.sync import async_cluster_and_thread_of
 from tests.conformance.batches import batch
 from tests.conformance.raw_client import ConnectionClosedError, RawClient, build, decode_response, encode_request, frame
@@ -52,6 +53,17 @@ def count_rounds(kafka, client, requests):
 def test_buffered_requests_share_a_round():
     with Cluster() as kafka, connect(kafka) as client:
         assert count_rounds(kafka, client, [produce()] * 40) <= 5
+
+
+@pytest.mark.parametrize("has_light_client", [False, True])
+def test_rounds_are_short_only_beside_a_light_client(has_light_client, monkeypatch):
+    monkeypatch.setattr(round_limit, "_SHORT_ROUNDS_MS", 600_000)
+    with Cluster() as kafka, connect(kafka) as client, RawClient.to(kafka.bootstrap_server, PATIENCE_S) as other:
+        exchange(other, [produce(1)])
+        if not has_light_client:  # it proves to be heavy, too
+            exchange(other, [produce(1)] * 10)
+        rounds = count_rounds(kafka, client, [produce()] * 10 * round_limit.SHORT_ROUND_REQUESTS)
+        assert (rounds >= 10) == has_light_client
 
 
 def test_pipelined_produce_requests_keep_their_offsets_in_the_history_and_the_request_log():

@@ -283,3 +283,17 @@ with Cluster(brokers=1):
     print(os.wait()[1])
 """
     assert output_of(code) == "0"
+
+
+def test_young_collections_of_the_brokers_add_none_of_an_older_generation_before_it_is_due():
+    code = """
+with Cluster(brokers=1) as cluster:
+    gc.collect()
+    gc.set_threshold(5000, 100, 10)
+    generations, kept = set(), []
+    gc.callbacks.append(lambda phase, info: generations.add(info["generation"]))
+    for _ in range(3):
+        allocate_in_brokers_thread(cluster, kept)
+    print(*generations)
+"""
+    assert output_of(code) == "0"
