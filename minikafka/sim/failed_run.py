@@ -17,9 +17,9 @@ from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
-from minikafka.sim.simulation import Simulation
+from minikafka.sim.simulation import Simulation, cluster_problems_of
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
-from minikafka.sim.stories.standstill import ClusterProblem, find_cluster_problems
+from minikafka.sim.stories.standstill import ClusterProblem
 from minikafka.sim.stories.story import describe_relevant_steps
 from minikafka.sim.stories.verdict_sentences import summarize_violation
 
@@ -65,7 +65,7 @@ class FailedRun:
         self._application_problems = self._applications.describe_problems()
         if not brokers_of(simulation.cluster).is_closed:
             self.capture_loss()
-        self._standstill = find_cluster_problems(simulation)
+        self._standstill = cluster_problems_of(simulation)
         self._down = [broker.id for broker in simulation.brokers if broker.trouble is not None]
         try:
             status = simulation.cluster.status()

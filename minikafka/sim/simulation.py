@@ -46,7 +46,7 @@ from minikafka.sim.rules.invariants import Invariants, ResponseEvent, Violation
 from minikafka.sim.rules.subjects import Problem, Subject
 from minikafka.sim.rules.wire_order import ResponseOrderChecker
 from minikafka.sim.sim_hosting import SimHosting
-from minikafka.sim.stories.standstill import find_cluster_problems
+from minikafka.sim.stories.standstill import ClusterProblem, find_cluster_problems
 from minikafka.sim.usual_address import route_to_cluster
 
 assert ALL_RULES, "their import registers them"
@@ -415,7 +415,7 @@ class Simulation:
 
     def standstill(self) -> list[str]:
         """Return the cluster's current problems, one per line."""
-        return [each.text for each in find_cluster_problems(self)]
+        return [each.text for each in cluster_problems_of(self)]
 
     # --- records and checks ------------------------------------------------------------------
 
@@ -756,3 +756,10 @@ def _format_error(error: BaseException) -> str:
 def _is_disk_halt_error(error: BaseException | None) -> bool:
     """Return True if the error comes from a broker that halts because its disk failed."""
     return isinstance(error, KafkaError) and error.code == ErrorCode.KAFKA_STORAGE_ERROR
+
+
+def cluster_problems_of(simulation: Simulation) -> list[ClusterProblem]:
+    """Return the values of which `Simulation.standstill` gives the lines."""
+    controllers = brokers_of(simulation.cluster).controller_ids
+    troubles = {node.id: node.trouble for node in (*simulation.brokers, *map(simulation.broker, controllers))}
+    return find_cluster_problems(troubles, simulation.invariants.model, simulation.hosting.severed_links(), controllers)

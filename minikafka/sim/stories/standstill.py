@@ -3,10 +3,9 @@
 The explanation needs only the current state, so a wait that times out can use it in every run.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
-from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
 from minikafka.core.base.words import name_node
 from minikafka.core.quorum.commit import majority_count
@@ -14,7 +13,6 @@ from minikafka.faults import Endpoint, listed, named
 lazy from minikafka.core.metadata.image import MetadataImage
 lazy from minikafka.core.metadata.image_parts import PartitionImage
 lazy from minikafka.sim.model.partition_model import ClusterModel
-lazy from minikafka.sim.simulation import Simulation
 
 
 class ClusterProblem(NamedTuple):
@@ -29,17 +27,25 @@ class ClusterProblem(NamedTuple):
     node: BrokerId | None = None
 
 
-def find_cluster_problems(simulation: Simulation) -> list[ClusterProblem]:
-    """Return the current problems of a simulation's cluster."""
-    model, controllers = simulation.invariants.model, brokers_of(simulation.cluster).controller_ids
-    nodes = [*simulation.brokers, *map(simulation.broker, controllers)]
-    running = [node.id for node in nodes if node.trouble is None]
+def find_cluster_problems(
+    troubles: Mapping[BrokerId, str | None],
+    model: ClusterModel,
+    cut_links: Iterable[Sequence[Endpoint]],
+    controllers: Collection[int],
+) -> list[ClusterProblem]:
+    """Return the current problems of a cluster.
+
+    Args:
+        troubles: why each node does not work, as in "is down since 3.2 s"; None if it does.
+        controllers: the ids of the dedicated controllers.
+    """
+    running = [node for node, trouble in troubles.items() if trouble is None]
     problems = [
-        ClusterProblem("down", f"{name_node(node.id, controllers)} {node.trouble}", node.id)
-        for node in nodes
-        if node.trouble
+        ClusterProblem("down", f"{name_node(node, controllers)} {trouble}", node)
+        for node, trouble in troubles.items()
+        if trouble
     ]
-    cuts = _describe_cut_links(simulation.hosting.severed_links(), controllers)
+    cuts = _describe_cut_links(cut_links, controllers)
     problems += [ClusterProblem("cut", text) for text in cuts]
     if not running:
         return [*problems, ClusterProblem("no-broker", "no broker is running")]
