@@ -22,6 +22,9 @@ RESPONSE_BYTES_MAX = 1 << 30
 # Size of the read buffer; most responses fit and arrive in one read.
 SCRATCH_BYTES = 8 * 1024
 
+_SLOW_CONNECT_SHARE = 0.25
+"""Connecting for less than this share of the timeout makes no difference."""
+
 
 def _write_if_open(transport: asyncio.WriteTransport, buffers: list[bytes | bytearray | memoryview]) -> None:
     # `writelines` can fail or warn on a closing transport. The request then
@@ -114,7 +117,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             self._connecting = create_own_task(asyncio.get_running_loop(), self._connect(connection_generation))
 
     async def _connect(self, connection_generation: int) -> None:
-        address = self._address()
+        address, began = self._address(), self._time.time()
         try:
             if address is None:
                 raise OSError("address unknown")
@@ -133,6 +136,10 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             self.reset_connection("connection lost")
             return
         self._transport = transport
+        # Kafka's timeout begins when a request is written. On a slow link, a new connection would otherwise never get a response.
+        if (connecting_s := self._time.time() - began) > self._timeout * _SLOW_CONNECT_SHARE:
+            for pending in self._pending:
+                pending.deadline += connecting_s
         outbox = self._outbox
         self._outbox = []
         transport.writelines(outbox)
