@@ -414,7 +414,7 @@ class Simulation:
         return "\n".join(f"  {line}" for line in self.standstill())
 
     def standstill(self) -> list[str]:
-        """Return the cluster's current problems, one per line."""
+        """Return the cluster's current problems, one per line, or a single line that says that it has none."""
         return [each.text for each in cluster_problems_of(self)]
 
     # --- records and checks ------------------------------------------------------------------

@@ -10,6 +10,7 @@ from minikafka.cli.terminal.output import is_stdout_terminal, show_table, show_t
 from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import escape_control_characters, format_count, format_list, format_offsets
 from minikafka.http.routes.missed_routes import MissedBody, MissedRangeBody
+from minikafka.http.routes.views import TopicBody
 
 _NAMED_MAX = 3
 
@@ -18,7 +19,7 @@ def show_missed_records(command: str, api: ApiClient, group: str, topic: str | N
     """Show the ranges that a group has missed, and the uncertain ones apart. Return 1 if there are any."""
     if topic is not None:
         api.get(
-            f"/v1/topics/{quote(topic, safe='', errors='surrogateescape')}", object
+            f"/v1/topics/{quote(topic, safe='', errors='surrogateescape')}", TopicBody
         )  # a typo must not pass as no miss
     answer = api.get(f"/v1/groups/missed?{urlencode({'group': group}, errors='surrogateescape')}", MissedBody)
     missed, uncertain = (

@@ -103,7 +103,7 @@ def run_faults_command(verb: str, url: str | None, timeout_s: float, rule: Mappi
     effect: Effect = "reads" if verb == "list" else "changes"
     with closing(find_cluster_http_api(f"minikafka faults {verb}", url, timeout_s, effect=effect)) as api:
         if verb == "clear":
-            api.request("DELETE", "/v1/faults", object)
+            api.request("DELETE", "/v1/faults", dict[str, Any])
             return 0
         added = [api.request("POST", "/v1/faults", FaultBody, rule)] if verb == "add" else []
         faults = added or api.get("/v1/faults", FaultsBody).faults

@@ -73,6 +73,8 @@ def test_each_interface_adds_the_same_rules(add):
         assert [fault.rule for fault in cluster.faults] == [FaultRule(**options) for options in RULES]
         for options, listed in zip(RULES, ask(server)["faults"], strict=True):
             assert with_units(options).items() <= listed.items()
+        assert main(["faults", "clear", "--http", server.url]) == 0
+        assert not cluster.faults
 
 
 def test_lose_response_passes_its_selection_on_and_refuses_another_action():
