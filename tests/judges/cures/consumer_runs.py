@@ -175,8 +175,8 @@ def subscribe_differently(cluster: Cluster, setup: Setup) -> Outcome:
 
 
 def join_before_the_topic(cluster: Cluster, setup: Setup) -> Outcome:
-    """With `has_backlog`, a topic that exists first already has a record."""
-    if is_first := setup.job.get("creates_topic_first"):
+    """With `has_backlog`, the topic exists first, and already has a record."""
+    if is_first := setup.job.get("creates_topic_first") or setup.job.get("has_backlog"):
         cluster.create_topic("orders", partitions=1)
     backlog = {"early"} if setup.job.get("has_backlog") else set()
     for value in backlog:

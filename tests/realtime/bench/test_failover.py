@@ -34,6 +34,12 @@ def test_killed_leader_loses_records_with_acks_1_but_not_with_acks_all(failover)
     assert (one["lost"] > 0, every["lost"]) == (True, 0)
 
 
+@pytest.mark.long
+def test_killed_broker_registers_again_although_connecting_takes_most_of_its_heartbeat_interval(failover):
+    (row,) = failover("aiokafka", "--acks=all", "--config=broker.session.timeout.ms=1500", virtual=True)
+    assert row["longest_pause_s"] < 3
+
+
 @pytest.mark.parametrize(
     "client", [pytest.param(c, marks=pytest.mark.long if c == "aiokafka" else pytest.mark.nightly) for c in CLIENTS]
 )

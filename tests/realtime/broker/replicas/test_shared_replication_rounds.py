@@ -9,7 +9,7 @@ from minikafka.broker.requests import round_limit
 from minikafka.cluster.sync import async_cluster_and_thread_of
 from tests.conformance.batches import batch
 from tests.conformance.raw_client import ConnectionClosedError, RawClient, build, decode_response, encode_request, frame
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PATIENCE_S, until
 
 PRODUCE, VERSION = 0, 9
 
@@ -55,15 +55,23 @@ def test_buffered_requests_share_a_round():
         assert count_rounds(kafka, client, [produce()] * 40) <= 5
 
 
-@pytest.mark.parametrize("has_light_client", [False, True])
-def test_rounds_are_short_only_beside_a_light_client(has_light_client, monkeypatch):
-    monkeypatch.setattr(round_limit, "_SHORT_ROUNDS_MS", 600_000)
-    with Cluster() as kafka, connect(kafka) as client, RawClient.to(kafka.bootstrap_server, PATIENCE_S) as other:
-        exchange(other, [produce(1)])
-        if not has_light_client:  # it proves to be heavy, too
-            exchange(other, [produce(1)] * 10)
-        rounds = count_rounds(kafka, client, [produce()] * 10 * round_limit.SHORT_ROUND_REQUESTS)
-        assert (rounds >= 10) == has_light_client
+def test_rounds_are_short_beside_a_light_client():
+    with Cluster() as kafka, connect(kafka) as client, RawClient.to(kafka.bootstrap_server, PATIENCE_S) as light:
+
+        def are_rounds_short():
+            exchange(light, [produce(1)])
+            return count_rounds(kafka, client, [produce()] * 10 * round_limit.SHORT_ROUND_REQUESTS) >= 10
+
+        assert count_rounds(kafka, client, [produce()] * 10 * round_limit.SHORT_ROUND_REQUESTS) < 10
+        until(are_rounds_short, "short rounds")  # a stall of the machine can outlast the limit
+
+
+def test_limit_of_rounds_ends_after_a_second_or_if_the_light_client_proves_to_be_heavy():
+    limit = round_limit.RoundLimit()
+    limit.on_single_write(connection=1, now_ms=5_000)
+    assert [limit.for_round(2, now_ms) for now_ms in (5_999, 6_000)] == [round_limit.SHORT_ROUND_REQUESTS, None]
+    limit.on_single_write(connection=1, now_ms=7_000)
+    assert [limit.for_round(connection, 7_001) for connection in (1, 2)] == [None, None]
 
 
 def test_pipelined_produce_requests_keep_their_offsets_in_the_history_and_the_request_log():
