@@ -28,6 +28,8 @@ def test_application_creates_its_topics(kafka: Cluster, admin: AdminClient) -> N
     configs = admin.describe_configs([resource])[resource].result(30)
     assert configs["retention.ms"].value == "60000"
     assert configs["cleanup.policy"].value == "delete"
+    # On an existing cluster, a topic that the application has created outlives the test.
+    admin.delete_topics(["orders"])["orders"].result(30)
 
 
 @pytest.mark.kafka(topics=["orders"])
