@@ -48,7 +48,7 @@ WRONG: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda c: c.network.set_link(1, 1, latency="1"), "latency must be a number, not '1'"),  # type: ignore[arg-type]
     (lambda c: c.wait_until(bool, timeout=float("nan")), "timeout must be a number, not nan"),
     (lambda c: c.client_settings("java", user="bob"), "the cluster has no user 'bob'"),
-    (lambda c: c.fail_next("Produce", None), "error must be a name or a number, not None"),  # type: ignore[arg-type]
+    (lambda c: c.fail_next("Produce", None), "a rule needs one of error, drop, delay, hold, throttle"),
     (lambda c: c.fail_next("Produce", "none"), "'none' is the code of success"),
     (lambda c: c.fail_next("Xyzzy", 6), "no API 'Xyzzy': use a name such as 'Produce'"),
     (lambda c: c.faults.add("Produce"), "rule must be a FaultRule, not 'Produce'"),  # type: ignore[arg-type]

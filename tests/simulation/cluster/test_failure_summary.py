@@ -251,7 +251,8 @@ async def test_consumer_that_has_followed_a_new_leader_and_coordinator_is_no_lik
         await s.cluster.wait_for_group("billing")
         former = s.cluster.leader("orders", 0)
         await s.cluster.move_leader("orders", 0, to=former % 3 + 1)
-        s.cluster.faults.add(FaultRule("Fetch", broker=former, error="FENCED_LEADER_EPOCH"))
+        # aiokafka repeats the fetch at once after this error, and asks for no metadata.
+        s.cluster.faults.add(FaultRule("Fetch", broker=former, error="FENCED_LEADER_EPOCH", times=3))
         await s.sleep(1)
         await s.cluster.move_coordinator(to=await s.cluster.coordinator(group="billing") % 3 + 1, group="billing")
         await s.cluster.produce("orders", b"tea")

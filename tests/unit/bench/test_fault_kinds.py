@@ -7,11 +7,12 @@ import pytest
 from msgspec import structs
 
 from minikafka import AsyncCluster
-from minikafka.bench.fault_kinds import CLUSTER_CALLS
+from minikafka.bench.fault_kinds import CLUSTER_CALLS, REQUEST_FAULTS
 
 
-@pytest.mark.parametrize("kind", CLUSTER_CALLS)
+@pytest.mark.parametrize("kind", [kind for kind in CLUSTER_CALLS if kind.name not in REQUEST_FAULTS])
 def test_fields_are_the_parameters_of_the_method(kind):
+    """The steps of request faults are derived from their methods, so they cannot differ."""
     method = getattr(AsyncCluster, kind.name)
     types = get_type_hints(method, localns={"ActiveFault": Any})
     _, *parameters = inspect.signature(method).parameters.values()

@@ -193,10 +193,10 @@ def test_built_in_experiments_are_valid(name):
 
 
 @pytest.mark.parametrize("name", FAULT_KINDS)
-def test_only_pause_and_drop_idle_faults_have_an_argument_named_like_an_experiment_file_key(name):
-    """A key of the entry itself must not hide an argument."""
+def test_only_known_faults_have_an_argument_named_like_an_experiment_file_key(name):
+    """A key of the entry itself must not hide an argument. The `after` of `fail_next` is a Boolean, not a time."""
     hidden = set(FAULT_KINDS[name].__struct_fields__) & set(FaultStep.__struct_fields__)
-    assert hidden == {"pause": {"seconds"}, "drop_idle": {"after"}}.get(name, set())
+    assert hidden == {"pause": {"seconds"}, "drop_idle": {"after"}, "fail_next": {"after"}}.get(name, set())
 
 
 def test_experiment_file_passes_the_idle_timeout_to_the_fault_that_drops_idle_connections():

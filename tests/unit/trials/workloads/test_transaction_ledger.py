@@ -58,8 +58,8 @@ def test_ledger_checks_that_transactions_are_atomic_and_match_their_outcome(
         written(place, value, committed=end)
         for place, value, end in zip((PLACE, OTHER), (b"x", b"y"), there, strict=True)
     ]
-    text = ledger(asked=asked, confirmed=confirmed).find_violation_in_final_logs(logs)
-    assert text is None if wrong is None else text is not None and wrong in text
+    problem = ledger(asked=asked, confirmed=confirmed).find_violation_in_final_logs(logs)
+    assert problem is None if wrong is None else wrong in str(problem)
 
 
 def test_value_that_is_duplicated_in_the_wrong_partition_or_never_sent_is_a_violation() -> None:
@@ -77,9 +77,7 @@ def test_reading_a_changed_never_sent_or_aborted_record_is_a_violation() -> None
     assert made.record_read_and_find_violation(PLACE, [(1, b"z")]) is not None
     assert ledger(asked=False).record_read_and_find_violation(PLACE, [(0, b"x")]) is not None
     gone = [written(PLACE, b"x", committed=False), written(OTHER, b"y", committed=False)]
-    text = made.find_violation_in_final_logs(gone)
-    assert text is not None
-    assert "was read" in text
+    assert "was read" in str(made.find_violation_in_final_logs(gone))
 
 
 def test_open_and_aborted_transactions_have_no_committed_values() -> None:
