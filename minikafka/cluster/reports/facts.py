@@ -81,7 +81,7 @@ class Facts:
     @cached_property
     def misses(self) -> Mapping[str, GroupMisses]:
         """The records that each group has missed."""
-        return {name: find_misses(self.brokers, name, REPORT_BYTES_MAX) for name in sorted(self.groups)}
+        return {name: find_misses(self.brokers, name, REPORT_BYTES_MAX, self.known) for name in sorted(self.groups)}
 
     @cached_property
     def starts(self) -> Sequence[ExpectedFetch]:

@@ -13,11 +13,14 @@ from minikafka.core.base.errors import KafkaError
 __all__ = ["GroupMisses", "find_misses"]
 
 
-def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMisses:
+def find_misses(
+    brokers: Brokers, name: str, bytes_max: float = inf, clients: KnownClients | None = None
+) -> GroupMisses:
     """Return what a group has missed, whichever brokers are down.
 
     Args:
         bytes_max: limits what is read of the logs to tell records from markers.
+        clients: shared by the queries of one report, because it reads all connections.
     """
     brokers.clients.guard.require_intact()
     known = brokers.clients.ledger.groups.get(name)
@@ -26,7 +29,7 @@ def find_misses(brokers: Brokers, name: str, bytes_max: float = inf) -> GroupMis
         if group.kind == "share":
             return GroupMisses(name, is_known=False)
         if group.coordinator is not None and group.state != "Dead":
-            group = GroupWorkReader(brokers, KnownClients(brokers), group).group_with_all_partitions()
+            group = GroupWorkReader(brokers, clients or KnownClients(brokers), group).group_with_all_partitions()
             offsets = {key: each.committed for key, each in group.offsets.items()}
             # A re-created topic has no offsets, and its consumer asks for none (aiokafka: misses 170226).
             topics = {key.topic for key in (*offsets, *(known.former_positions if known else ()))}
