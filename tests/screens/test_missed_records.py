@@ -8,7 +8,7 @@ from tests.support.screens import Terminal
 TOPICS = "--brokers 1 --topic clicks:1:1:retention.ms=3600000 --topic orders"
 POST = """
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
-find_cluster_http_api("test", None, 60).request("POST", {!r}, {!r})
+find_cluster_http_api("test", None, 60).request("POST", {!r}, dict, {!r})
 """
 
 

@@ -50,7 +50,7 @@ def _respond_immediately(self: Any, buffers: Any) -> None:
 
 
 def _bug_that_responds_out_of_order() -> list[Patch]:
-    return [(ResponseSlot, "set_response", _respond_immediately), (Connection, "mute", lambda self: None)]
+    return [(ResponseSlot, "set_response", _respond_immediately), (Connection, "mute", lambda self, **_: None)]
 
 
 MUTATIONS: dict[str, Mutation] = {
