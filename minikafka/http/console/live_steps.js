@@ -203,17 +203,18 @@ export class LiveSteps {
   updateOffsets(at, topic, line) {
     const { index, name, state } = this.ensurePartition({ topic, partition: line.partition });
     const { leader, epoch, ends } = state;
-    const add = (kind, text, details) => this.#addOffsetStep(index, step(at, kind, text, { partition: index, epoch, ...details }));
+    const add = (kind, words, details) =>
+      this.#addOffsetStep(index, step(at, kind, words("it"), { partition: index, epoch, textOfAnother: words("another record"), ...details }));
     const brokers = Object.keys(line.log_end_offsets).map(Number).sort((a, b) => (b === leader) - (a === leader));
     for (const broker of brokers) {
       const [start, end] = [ends[broker], line.log_end_offsets[broker]];
       if (start === undefined || end <= start) continue;
-      if (broker === leader) add("stored", `broker ${broker} stored it in ${name}`, { broker, start, end });
-      else add("copied", `broker ${broker} copied it`, { broker, start, end, other: leader });
+      if (broker === leader) add("stored", (record) => `broker ${broker} stored ${record} in ${name}`, { broker, start, end });
+      else add("copied", (record) => `broker ${broker} copied ${record}`, { broker, start, end, other: leader });
     }
     const high = line.high_watermark;
     if (state.high !== null && high > state.high) {
-      add("committed", "it was replicated: consumers can read it", { broker: leader, start: state.high, end: high });
+      add("committed", (record) => `${record} was replicated: consumers can read it`, { broker: leader, start: state.high, end: high });
     }
     // A broker that is down comes back with the log that it had.
     Object.assign(state, { ends: { ...ends, ...line.log_end_offsets }, high: high ?? state.high });
@@ -229,7 +230,7 @@ export class LiveSteps {
 }
 
 function step(at, kind, text, details) {
-  return { at, kind, broker: -1, partition: -1, start: -1, end: -1, other: -1, epoch: -1, isr: [], unclean: false, text, ...details };
+  return { at, kind, broker: -1, partition: -1, start: -1, end: -1, other: -1, epoch: -1, isr: [], unclean: false, text, textOfAnother: text, ...details };
 }
 
 const ACTS = {
