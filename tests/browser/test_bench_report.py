@@ -79,9 +79,7 @@ def pause_on_screen(page: Any, row: int) -> tuple[str, float]:
     return label["text"], (bar["right"] - bar["left"]) / pixels * seconds
 
 
-def test_report_opens_each_row_on_request_with_its_write_outages_to_scale(
-    page: Any, show: Show, shot: Callable[[str], None]
-) -> None:
+def test_opened_report_row_draws_write_pauses_to_scale(page: Any, show: Show, shot: Callable[[str], None]) -> None:
     """The label of a pause and its width against the axis both give its length."""
     show(results_of(paused_row(4.2, lost=7), paused_row(0.3, rate=200)))
     assert "Writes paused for 4.2 s." not in page.inner_text("body")

@@ -79,9 +79,8 @@ class _PostponedCollections:
     """Makes up for the collections that have freed nothing."""
 
     def __init__(self) -> None:
-        self._spared = (
-            0  # the objects that such collections have moved to the oldest generation, since the last full one
-        )
+        # The objects that such collections have moved to the oldest generation since the last full one.
+        self._spared = 0
         self._is_full_due = False
         self._heap_factor = 1.0
         self._is_heap_measured = False

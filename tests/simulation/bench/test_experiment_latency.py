@@ -35,14 +35,14 @@ def parse(text):
 
 
 @pytest.mark.parametrize("latency", ["0.02", "[0.019, 0.021]"])
-def test_writes_wait_for_a_round_trip_that_is_neither_listed_nor_blamed(latency):
+def test_cluster_latency_slows_writes_but_is_not_reported_as_a_fault(latency):
     row = run_virtually(parse(f"seconds = 2\ncluster.latency = {latency}"), lambda news: None)
     assert 38 < row.latency_ms.p50 < 90
     assert (row.faults, row.explanations) == ([], [])
 
 
 @pytest.mark.parametrize("text", [HEALED, MOVED], ids=["after heal", "to a new broker"])
-def test_latency_lasts_for_the_whole_run(text):
+def test_cluster_latency_survives_heal_and_applies_to_a_new_broker(text):
     row = run_virtually(parse(f"cluster.latency = 0.02{text}"), lambda news: None)
     assert 38 < row.latency_ms.p50 < 90
 

@@ -77,7 +77,7 @@ def test_each_interface_adds_the_same_rules(add):
         assert not cluster.faults
 
 
-def test_lose_response_passes_its_selection_on_and_refuses_another_action():
+def test_lose_response_accepts_request_filters_and_rejects_other_actions():
     with Cluster(1) as cluster:
         fault = cluster.lose_response("EndTxn", transactional_id="till", nth=2)
         assert fault.rule == FaultRule("EndTxn", drop=True, after=True, transactional_id="till", nth=2, times=1)

@@ -68,7 +68,7 @@ def test_other_swept_keys_become_lines_and_panels_whose_names_stay_text():
     assert page.count("<section") == 28
 
 
-def test_panels_share_their_axes_and_name_the_setting_without_an_effect():
+def test_sweep_chart_panels_share_axes_and_label_settings_that_have_no_effect():
     def pause(fault, lag, session):
         return [{"longest_pause_s": float({"kill": session, "both": min(lag, session), "cut": lag}[fault])}]
 
@@ -87,7 +87,7 @@ def test_panels_share_their_axes_and_name_the_setting_without_an_effect():
     assert "Each mark is a single run" in text_of(chart)
 
 
-def test_lower_bounds_do_not_show_that_a_setting_has_no_effect():
+def test_chart_does_not_claim_no_effect_if_pauses_outlast_the_run():
     def cut_short(limit, _):
         return [{"longest_pause_s": float(limit), "lower_bounds": ["longest_pause_s"]}]
 

@@ -172,7 +172,7 @@ def test_sweep_that_would_scroll_becomes_a_grid_with_each_figure_in_its_place(sh
 
 
 @pytest.mark.parametrize("lines", ["5", "500"], ids=["grids", "table"])
-def test_control_characters_of_a_user_stay_text(show, monkeypatch, lines):
+def test_sweep_output_escapes_control_characters_in_settings_and_titles(show, monkeypatch, lines):
     monkeypatch.setenv("LINES", lines)
     sweep = {f"{key}\x1b[2J": [f"{n}\x1b[2J\n" for n in range(3)] for key in "abc"}
     results = results_with_runs(sweep, lambda a, *_: [{"lost": int(a[0])}])

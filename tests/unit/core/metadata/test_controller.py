@@ -107,7 +107,7 @@ def test_stopped_broker_registers_at_once_with_shortcuts_or_before_4_0(has_short
     assert cluster.image.brokers[2].incarnation_id == incarnation(1002)
 
 
-def test_new_controller_has_no_session_for_a_stopped_broker() -> None:
+def test_stopped_broker_registers_at_once_after_a_controller_change() -> None:
     """So a node that was the controller when it stopped does not wait."""
     cluster = _stop_broker_2(Cluster(2, {"shortcuts.enable": False}), 500)
     cluster.carry_out(cluster.controller.activate(600))
