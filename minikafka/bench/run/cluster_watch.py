@@ -53,7 +53,7 @@ class ClusterMonitor:
         struck: the brokers that have a fault now.
         down: the struck brokers that do not run.
         links: who can reach whom under the current faults.
-        has_faults: a fault is in effect.
+        has_other_faults: a fault other than a stopped node is in effect, so roles can change at any time.
         voter_changes: the times from which the controller quorum had certain voters.
         replaced_leaders: by partition, broker and leader epoch, the first and the last time at
             which the broker named itself as the leader although the partition had a later epoch.
@@ -70,7 +70,7 @@ class ClusterMonitor:
         self.struck: set[int] = set()
         self.down: set[int] = set()
         self.links = Connectivity()
-        self.has_faults = False
+        self.has_other_faults = False
         self.voter_changes: list[tuple[float, list[int]]] = []
         self.replaced_leaders: dict[tuple[TopicPartition, int, int], tuple[float, float]] = {}
         self.topic_configs: dict[str, list[tuple[float, dict[str, str]]]] = {}
@@ -123,7 +123,7 @@ class ClusterMonitor:
             await client.close()
 
     async def connect(self, brokers: int) -> None:
-        """Wait until the metadata lists at least this number of brokers."""
+        """Wait until the metadata lists at least this number of brokers, and begin to poll them."""
 
         async def lists_all_brokers(client: RemoteCluster, _: int) -> bool:
             client.brokers = {}
@@ -132,9 +132,11 @@ class ClusterMonitor:
             return len(self.brokers) >= brokers
 
         await self.retry_on_healthy_broker(lists_all_brokers, f"the start of {brokers} brokers")
+        for polls in self._polls:
+            await polls.follow(self.brokers)
 
     async def poll_eagerly(self, reconnect: Collection[int] = ()) -> None:
-        """Poll all brokers at once, and often for a while. Call this at the start, and at each fault or repair.
+        """Poll all brokers at once, and often for a while. Call this at each fault or repair.
 
         Args:
             reconnect: the brokers whose connections a fault may have left dead.
@@ -147,7 +149,9 @@ class ClusterMonitor:
         """Send a further request to each broker, about every `round_s` while the cluster changes."""
 
         def turn_s() -> float:
-            return max(round_s / len(self.brokers), _SELDOM_S) if self._is_changing() else max(round_s, 2 * _SELDOM_S)
+            # A stopped broker may have roles that only this poll sees.
+            is_changing = self.down or self._is_changing()
+            return max(round_s / len(self.brokers), _SELDOM_S) if is_changing else max(round_s, 2 * _SELDOM_S)
 
         self._polls.append(BrokerPolls(self.open_client, poll, turn_s))
         await self._polls[-1].follow(self.brokers)
@@ -276,9 +280,12 @@ class ClusterMonitor:
         return healthy[failures % len(healthy)]
 
     def _is_changing(self) -> bool:
-        return (
-            self.has_faults or self._time() < self._eager_until_s or not self.have_leader_and_full_isr(self.partitions)
-        )
+        have_settled = all(p.leader >= 0 and {*p.isr} == {*p.replicas} - self.down for p in self.partitions.values())
+        return self._may_split() or self._time() < self._eager_until_s or not have_settled
+
+    def _may_split(self) -> bool:
+        """Return True if the current faults can keep a running node from the others, or cost the quorum a vote."""
+        return self.has_other_faults or not self.down.isdisjoint(self.voters)
 
     def _metadata_turn_s(self) -> float:
         awaits_election = any(state.leader in self.struck for state in self.partitions.values())
@@ -286,7 +293,7 @@ class ClusterMonitor:
 
     def _quorum_turn_s(self) -> float:
         # The brokers forward this request, so any one that reaches the controller will do.
-        return self._turn_s(is_eager=self.controller in self.struck, is_calm=not self.has_faults)
+        return self._turn_s(is_eager=self.controller in self.struck, is_calm=not self._may_split())
 
     def _turn_s(self, *, is_eager: bool, is_calm: bool) -> float:
         if is_eager or self._time() < self._eager_until_s:

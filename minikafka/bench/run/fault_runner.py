@@ -356,7 +356,7 @@ class FaultRunner:
         self._monitor.struck = {*injection.struck for injection in self._active}
         self._monitor.down = {*injection.struck for injection in down}
         self._monitor.links = self.history.now()
-        self._monitor.has_faults = bool(self._active)
+        self._monitor.has_other_faults = len(down) < len(self._active)
 
     async def _repair_fault(self, injection: _Injection, *, is_shown: bool) -> None:
         do = repair_action_for_fault(injection.span.do)

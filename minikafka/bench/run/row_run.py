@@ -265,7 +265,6 @@ class _ExperimentRun:
         watch = self._monitor
         self._progress("starting")
         await watch.connect(1 if self._cluster.is_kept else experiment.cluster.brokers)
-        await watch.poll_eagerly()
         await self._undo.capture_initial_state()
         phases = Phases(experiment)
         if experiment.runs is not None:
