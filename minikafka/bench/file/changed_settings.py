@@ -48,7 +48,7 @@ def _changed_settings(experiment: Experiment) -> Iterator[tuple[str, str]]:
         values += [(name, value, library_default(plan, name)) for name, value in plan.config.items()]
     for name, value, default in values:
         if value is not None and (default is None or format_config_value(value) != format_config_value(default)):
-            yield name, f"{name}={format_config_value(value)}"
+            yield name, f"{name}={format_config_value(value).replace('{name}', '(the client id)')}"
 
 
 def _describe_rows(rows: Sequence[SweepRow], sweep: Sequence[SweepRow]) -> str:

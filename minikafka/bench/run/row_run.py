@@ -45,6 +45,7 @@ from minikafka.bench.run.stories import (
     describe_measurement_limits,
     describe_overload,
     describe_unused_settings,
+    describe_virtual_rates,
 )
 from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.ids import TopicPartition
@@ -216,6 +217,7 @@ class _ExperimentRun:
         plans = {name: client.plan for name, client in self._load.clients.items()}
         row.explanations += [
             *self._conditions,
+            *(describe_virtual_rates(experiment) if self._is_virtual else ()),
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
             *describe_measurement_limits(experiment, row, ledger, self._load.clients.values(), history),

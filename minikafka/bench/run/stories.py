@@ -507,6 +507,16 @@ def describe_implicit_settings(
             yield condition("free-flush", name, text=text)
 
 
+def describe_virtual_rates(experiment: Experiment) -> Iterator[Explanation]:
+    """Yield the consumers that work off a backlog in no time, which no real consumer can do."""
+    for plan in experiment.consumers:
+        if not plan.work_ms and (plan.start or experiment.topics[plan.topic].records):
+            text = (
+                f"In virtual time, {plan.name} needs no time to process a record, so only its requests limit its rate."
+            )
+            yield condition("free-processing", plan.name, text=text)
+
+
 def describe_measurement_limits(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, clients: Iterable[LoadClient], history: FaultHistory
 ) -> Iterator[Explanation]:

@@ -65,6 +65,7 @@ def test_consumer_crash_repeats_the_records_since_the_last_commit(tmp_path: Path
     small = ("--crashes=1", "--records=100", "--seconds=0.3", "--rate=20")
     each, rare = rows(tmp_path, "commit-frequency", "--virtual", "--commit=each,every-40", *small)
     assert each["figures"]["repeated at most"] == "0"
+    assert any("fast needs no time to process a record" in note for note in each["conditions"])
     (crash,) = (fault for fault in rare["faults"] if fault["do"] == "crash")
     processed = (crash["at_s"] - 3.8) * 20  # the producer starts 3.5 s after --seconds
     assert 2 < processed % 40 < 38, "with this seed, the crash comes too close to a commit"

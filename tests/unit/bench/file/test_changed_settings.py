@@ -29,6 +29,7 @@ FAILOVER = "followers lag by 150 ms, min.insync.replicas=2"
         ("rolling-restart", {}, None),
         ("rolling-restart", {"producers.config.acks": "1"}, None),
         ("rebalance", {}, None),
+        ("commit-frequency", {}, "group.instance.id=(the client id)"),
     ],
 )
 def test_line_has_the_settings_that_no_column_shows(name, changes, settings):
