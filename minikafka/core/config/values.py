@@ -49,6 +49,10 @@ TOGETHER = frozenset((_JITTER, _CLEANERS, _BUFFER, _CORDONED, _PER_ADDRESS, _OF_
 )
 """The configs that `_check_consistency` compares with each other."""
 
+_TOPIC_DEFAULTS = frozenset(synonym.name for synonyms in TOPIC_SYNONYMS.values() for synonym in synonyms)
+"""The broker configs that are defaults of topic configs."""
+
+type _ConfigItems = tuple[tuple[str, str], ...]
 _ConfigGetter = Callable[[str], ConfigValue]
 __all__ = [
     "BROKER_KEYS",
@@ -132,7 +136,7 @@ def _get_int_config(get_config: _ConfigGetter, name: str) -> int:
 @lru_cache(maxsize=_CACHED_COUNT)
 def _parse_broker_value(name: str, text: str | None) -> ConfigValue:
     """Return the typed value of a broker config; cached, because brokers repeat the values."""
-    return BROKER_KEYS[name].parse(text)
+    return (BROKER_KEYS.get(name) or OWN_KEYS[name]).parse(text)
 
 
 def format_config_value(value: str | int | float | bool) -> str:
@@ -276,13 +280,13 @@ class BrokerConfig(Struct, frozen=True):
 
     @classmethod
     @lru_cache(maxsize=_CACHED_COUNT)
-    def _parse_cached(cls, explicit_configs: tuple[tuple[str, str], ...], release: str) -> BrokerConfig:
+    def _parse_cached(cls, explicit_configs: _ConfigItems, release: str) -> BrokerConfig:
         values: dict[str, Any] = dict(_BROKER_DEFAULTS)
         for name, text in (*config_defaults_of_release(release).items(), *explicit_configs):
             key = BROKER_KEYS.get(name) or OWN_KEYS.get(name)
             if key is None:
                 continue
-            value = key.parse(text)
+            value = _parse_broker_value(name, text)
             if key.attribute_name in values:
                 values[key.attribute_name] = value
         config = cls(explicit=frozendict(explicit_configs), release=release, **values)
@@ -424,11 +428,14 @@ class LogConfig(Struct, frozen=True):
         Raises:
             ConfigError: a name is not a topic config, or a value is invalid.
         """
-        return cls._parse_cached(broker, tuple((topic_overrides or {}).items()))
+        # Each cluster has other ports, so only the configs that are defaults of topics are in the key.
+        defaults = tuple((name, text) for name, text in broker.explicit.items() if name in _TOPIC_DEFAULTS)
+        return cls._parse_cached(defaults, broker.release, tuple((topic_overrides or {}).items()))
 
     @classmethod
     @lru_cache(maxsize=_CACHED_COUNT)
-    def _parse_cached(cls, broker: BrokerConfig, topic_overrides: tuple[tuple[str, str], ...]) -> LogConfig:
+    def _parse_cached(cls, defaults: _ConfigItems, release: str, topic_overrides: _ConfigItems) -> LogConfig:
+        broker = BrokerConfig(explicit=frozendict(defaults), release=release, **_BROKER_DEFAULTS)
         overrides = dict(topic_overrides)
         for name in overrides:
             if name not in TOPIC_KEYS and name not in FORMER_TOPIC_KEYS:
@@ -472,7 +479,7 @@ def _multiply_number_text(text: str, factor: int) -> str:
     return text if factor == 1 else str(int(text) * factor)
 
 
-_BROKER_DEFAULTS = {
+_BROKER_DEFAULTS: dict[str, Any] = {
     key.attribute_name: key.default_value()
     for key in (*BROKER_KEYS.values(), *OWN_KEYS.values())
     if key.attribute_name in BrokerConfig.__struct_fields__
