@@ -270,6 +270,10 @@ class Dispatcher:
             slot.time_ms = time_ms
             context.writes = slot.receipts = []
             context.appends = slot.appends = []
+        if joined and similar.has_same_topic:  # the history of clients needs only the last request, and their number
+            for _, _, _, slot, _ in joined:
+                slot.request_count = 0
+            slot.request_count = len(joined)
         return joined, last
 
     def _respond_when_done(
@@ -648,8 +652,8 @@ class Dispatcher:
             )
             if has_ended and buffers and entry is not None:
                 self._traffic.journal.note_unreceived(entry)
-            if record_id:
-                self._clients.on_exchange(record_id, request, entry, header)
+            if record_id and slot.request_count:
+                self._clients.on_exchange(record_id, request, entry, header, slot.request_count)
 
     def _reject_unsupported_version(self, header: RequestHeader, frame: memoryview, slot: ResponseSlot) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""

@@ -548,9 +548,9 @@ class ClientConnection(Struct, eq=False):
         self.stale_responses.clear()
         self.closed_ms, self.has_left, self.has_lost_broker = now_ms, by_client, with_broker and not by_client
 
-    def on_produce(self, topics: Iterable[Any]) -> None:
-        """Note the topics of a Produce request."""
-        self.produce_count += 1
+    def on_produce(self, topics: Iterable[Any], count: int) -> None:
+        """Note the topics of some Produce requests."""
+        self.produce_count += count
         for topic in topics:
             label = topic.name or topic.topic_id
             if label is not self.last_written:  # the hash of a topic id is slow

@@ -167,11 +167,14 @@ class ClientHistory:
         return connection
 
     @guarded
-    def on_exchange(self, record_id: int, request: Any, entry: tuple[Any, ...] | None, header: RequestHeader) -> None:
+    def on_exchange(
+        self, record_id: int, request: Any, entry: tuple[Any, ...] | None, header: RequestHeader, count: int = 1
+    ) -> None:
         """Note a request that has got its response, or a Produce that has ended its connection.
 
         Args:
             entry: its entry in the journal of requests, from which a report decodes the errors.
+            count: the number of Produce requests to the same topic that end with this one.
         """
         connection = self.connections.get(record_id)
         if connection is None or not connection.is_named:
@@ -185,7 +188,7 @@ class ClientHistory:
             return
         connection.last_exchanges[key] = entry
         if key == _PRODUCE:
-            connection.on_produce(request.topics)
+            connection.on_produce(request.topics, count)
         elif key == _METADATA and len(connection.described_topics) < NAMES_MAX:
             connection.described_topics.update({topic.name: None for topic in request.topics or () if topic.name})
 

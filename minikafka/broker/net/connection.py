@@ -92,12 +92,23 @@ class ResponseSlot:
 
     Attributes:
         receipts: what `Connection.on_delivered` gets once the client has the response.
+        request_count: how many requests the history of clients counts for this one. The last of a shared round can stand for all.
         linked_ms: the monotonic time at which a faulty link took the request; 0 if none did.
         time_ms: the wall-clock time at which the broker took up the request.
         appends: the batches that a Produce request has stored, even if it expects no response.
     """
 
-    __slots__ = ("api_key", "appends", "buffers", "connection", "done", "linked_ms", "receipts", "time_ms")
+    __slots__ = (
+        "api_key",
+        "appends",
+        "buffers",
+        "connection",
+        "done",
+        "linked_ms",
+        "receipts",
+        "request_count",
+        "time_ms",
+    )
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
@@ -105,6 +116,7 @@ class ResponseSlot:
         self.buffers: Sequence[Buffer] = ()
         self.done = False
         self.receipts: list[Any] | None = None
+        self.request_count = 1
         self.linked_ms = self.time_ms = 0
         self.appends: list[Any] | None = None
 

@@ -28,9 +28,12 @@ class SimilarProduceDecoder:
 
     Args:
         frame: the first request, from which `header` and `request` were decoded.
+
+    Attributes:
+        has_same_topic: True while all frames are known to name the one topic of the first.
     """
 
-    __slots__ = ("_header", "_layout", "_middle", "_request", "_start")
+    __slots__ = ("_header", "_layout", "_middle", "_request", "_start", "has_same_topic")
 
     def __init__(self, header: RequestHeader, request: ProduceRequest, frame: memoryview) -> None:
         self._header = header
@@ -38,6 +41,7 @@ class SimilarProduceDecoder:
         self._start = bytes(frame[:4])
         self._middle = _bytes_from_client_id_to_partition(header, request, frame)
         self._layout = _layout_up_to_records(len(self._middle))
+        self.has_same_topic = True
 
     def decode(self, frame: memoryview) -> tuple[RequestHeader, ProduceRequest] | None:
         """Return the header and the request of a frame; None if it is malformed or not similar."""
@@ -63,6 +67,7 @@ class SimilarProduceDecoder:
         )
 
     def _decode_whole(self, frame: memoryview) -> tuple[RequestHeader, ProduceRequest] | None:
+        self.has_same_topic = False
         like, first = self._header, self._request
         try:
             header = decode_header(frame)

@@ -14,9 +14,9 @@ from tests.support.patience import PATIENCE_S, until
 PRODUCE, VERSION = 0, 9
 
 
-def produce(partition=0, acks=-1, **batch_fields):
+def produce(partition=0, acks=-1, topic="orders", **batch_fields):
     records = {"index": partition, "records": batch(b"tea", **batch_fields)}
-    data = [{"name": "orders", "partition_data": [records]}]
+    data = [{"name": topic, "partition_data": [records]}]
     request = build(PRODUCE, VERSION, transactional_id=None, acks=acks, timeout=300_000, topic_data=data)
     return frame(encode_request(request))
 
@@ -87,6 +87,13 @@ def test_pipelined_produce_requests_keep_their_offsets_in_the_history_and_the_re
         assert [(each.partition, 0, each.start_offset) for each in logged] == results
         assert {each.end_offset - each.start_offset for each in logged} == {1}
         assert {each.reason for each in kafka.duplicate_records("orders")} <= {"sent-again", "slow-response"}
+
+
+@pytest.mark.parametrize("topics", [["orders"], ["orders", "refunds"]])
+def test_summary_counts_each_request_and_topic_of_a_round(topics):
+    with Cluster(brokers=1, topics=topics) as kafka, RawClient.to(kafka.bootstrap_server, PATIENCE_S) as client:
+        exchange(client, [produce(topic=topics[-1]), *[produce()] * 29])
+        assert f"sent 30 Produce requests for {' and '.join(reversed(topics))}" in " ".join(kafka.summary().split())
 
 
 def test_round_on_a_single_replica_commits_all_of_its_requests():
