@@ -26,6 +26,7 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.unpatched import asyncio
 
+_DAMAGE = (ErrorCode.CORRUPT_MESSAGE, ErrorCode.KAFKA_STORAGE_ERROR)
 _MAX_WAIT_MS = 500
 _FETCH_BYTES_MAX = 50 << 20
 _QUEUED_FETCHES_MAX = 16
@@ -321,6 +322,10 @@ class RemoteConsumer:
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
                 fetched.append(await self._jump_into_log(leader, partition, positions[partition]))
                 continue
+            if result.error_code in _DAMAGE:
+                place = f"{partition} at offset {positions[partition]}"
+                message = f"broker {leader} cannot read {place}; its own log names the damaged file and the repair"
+                raise KafkaError(result.error_code, message)
             raise_for_error_code(result.error_code)
             if result.diverging_epoch is not None:
                 shared_end = min(result.diverging_epoch[1], positions[partition])

@@ -13,6 +13,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from minikafka import Cluster
+from minikafka.cli import main
 from tests.support.advice import follow_advice
 from tests.support.mishaps import MISTAKES, PARTITIONS, read_all
 from tests.support.patience import PATIENCE_S
@@ -109,3 +110,14 @@ def test_file_damage_in_one_brokers_folder_loses_no_records_offsets_or_schemas(
     assert cluster.bootstrap
     assert "Traceback" not in capfd.readouterr().err
     shutil.rmtree(data)
+
+
+@pytest.mark.long
+def test_consume_names_the_partition_and_the_offset_that_no_replica_can_read(tmp_path, capsys):
+    with Cluster(brokers=1, topics=["orders"], data=tmp_path) as cluster:
+        cluster.produce("orders", [b"tea"] * 100)
+    (log,) = tmp_path.glob("broker-1/orders-0/*.log")
+    log.write_bytes(log.read_bytes()[:100])
+    with Cluster(brokers=1, data=tmp_path) as cluster:
+        assert main(["consume", "orders", "--exit-at-end", "--timeout=2", "-b", cluster.bootstrap_servers]) == 1
+    assert "CORRUPT_MESSAGE: broker 1 cannot read orders-0 at offset 0" in capsys.readouterr().err
