@@ -58,7 +58,7 @@ class StoredTopicNotes(Struct, frozen=True):
             # An edit of a config is no reason to give up the partitions that the user has added.
             is_config_edit = keys and any(replace(each, config=spec.config) == spec for each in self.earlier_specs)
             if needs_new_topic and not is_config_edit:
-                fix = self._advise_deletion(name, "create it again")
+                fix = f"to keep it, declare it as it is; {self._advise_deletion(name, 'create it again')}"
             else:
                 fix = self._advise_alteration(spec, count, keys)
             self._print(f"--topic is not fully applied to the stored topic {name!r}, which has {differences}; {fix}")
