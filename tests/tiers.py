@@ -134,12 +134,14 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Add the markers of the folders and of wide tests before `-m` selects by them, and select the tiers."""
+    """Add the markers of the folders, and of wide and sampled tests, before `-m` selects by them; select the tiers."""
     for item in items:
         for name in _path_markers(item.path, config.rootpath):
             item.add_marker(name)
         if item.get_closest_marker("wide") and any(item.callspec.indices.values()):  # type: ignore[attr-defined]
             item.add_marker("long")
+        if (sampled := item.get_closest_marker("sampled")) and max(item.callspec.indices.values()) % sampled.args[0]:  # type: ignore[attr-defined]
+            item.add_marker("nightly")
     chosen = config.stash[_CHOSEN]
     if chosen is None:
         return

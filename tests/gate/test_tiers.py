@@ -50,6 +50,13 @@ def test_only_the_first_case_of_a_wide_test_stays_in_its_tier(project):
     assert passed(project, "--tier", "long") == {"unit wide[a-d]", "unit wide[b-c]", "unit wide[b-d]"}
 
 
+def test_gate_runs_every_nth_case_of_a_sampled_test_and_leaves_the_others_to_the_night(project):
+    marks = "@pytest.mark.sampled(3)\n@pytest.mark.parametrize('x', 'abcde')"
+    plant(project.path, "tests/release/test_seeds.py", f"import pytest\n{marks}\ndef test_seed(x): pass")
+    assert passed(project, "--tier", "long") == {"release seed[a]", "release seed[d]"}
+    assert passed(project, "-m", "nightly") == {"release seed[b]", "release seed[c]", "release seed[e]"}
+
+
 def test_files_of_other_tiers_are_not_imported(project):
     """This keeps the collection of each tier short."""
     plant(project.path, "tests/unit/test_broken.py", "raise ImportError")

@@ -67,6 +67,7 @@ def listed(seed, causes):
 
 
 @pytest.mark.long
+@pytest.mark.sampled(7)
 @pytest.mark.parametrize("seed", recorded_seeds())
 def test_state_and_harm_in_virtual_time_differ_from_kafkas_only_as_listed(seed):
     history = read_history(seed)

@@ -12,6 +12,7 @@ OTHER_LIBRARIES = [name for name in LIBRARIES if name not in PYTHON_LIBRARIES]
 pytestmark = [pytest.mark.timeout(300), pytest.mark.skipif(sys.platform == "win32", reason="needs SIGSTOP")]
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("library", "symptom"),
     [

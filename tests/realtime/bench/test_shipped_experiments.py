@@ -17,11 +17,13 @@ FILES = built_in_experiment_files() | {file.stem: file for file in sorted(EXAMPL
 ON_SOCKETS = {"batching", "rebalance", "rebalance-storm", "retry-order", "rolling-deployment", "total-outage"}
 """These use confluent-kafka."""
 TAKE_MINUTES = {
+    "commit-frequency",
     "consumer-lag",
     "leadership-churn",
     "pause-or-loss",
     "rebalance-storm",
     "rolling-deployment",
+    "rolling-restart",
     "two-timeouts",
 }
 
@@ -53,7 +55,8 @@ def test_replication_throttle_determines_how_long_a_reassignment_takes(tmp_path)
 
 @pytest.mark.parametrize("name", sorted(built_in_experiment_files().keys() - ON_SOCKETS))
 def test_built_in_benchmark_runs_in_virtual_time(tmp_path, name):
-    assert len(run(tmp_path, name, "--virtual", "--rate=10")) > 1
+    small = ["--records=500", "--crashes=1"] if name == "commit-frequency" else []
+    assert len(run(tmp_path, name, "--virtual", "--rate=10", *small)) > 1
 
 
 def test_rebalance_benchmark_refuses_virtual_time_and_suggests_a_fix(capsys):

@@ -119,6 +119,7 @@ def test_cluster_applies_a_changed_setting_or_is_refused(case, tmp_path, caplog)
 
 
 @pytest.mark.long
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("way", ["run", "up -d", "up -d while running"])
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_command_applies_a_changed_setting_or_fails_or_has_a_note(case, way, tmp_path):
