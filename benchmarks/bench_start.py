@@ -5,7 +5,6 @@ its first acks=all produce. Processor time, which a busy machine changes less: `
 compared with an empty interpreter, the first pytest fixture, and the plugin if no test uses it.
 
     python -m benchmarks.bench_start [--processes 10] [--clusters 50] [--systems minikafka,mock]
-    python -m benchmarks.bench_start --stored 100 --stored 1000 --processes 3
 """
 
 import asyncio
@@ -43,7 +42,6 @@ TITLES = {
     "fixture_ms": "processor time of the first fixture `kafka`, without bytecode, ms",
     "plugin_ms": "processor time that the installed package adds to `pytest --co`, ms",
 }
-TOPIC_PARTITIONS = 100
 BUDGET_S = 8.0
 """A system is not started again after so much time."""
 IDLE_S = 3.0
@@ -153,65 +151,14 @@ def clusters(count: int) -> dict[str, Any]:
     return {"first": took[0], "samples": took[1:]}
 
 
-async def stored_start(folder: str, partitions: int) -> float:
-    """Return the milliseconds until a cluster with files is in sync; fill it if it is new."""
-    from minikafka import AsyncCluster
-
-    is_new = not os.listdir(folder)
-    start = time.perf_counter()
-    async with AsyncCluster(data=folder) as cluster:
-        await cluster.wait_in_sync(timeout=600)
-        if is_new:
-            for first in range(0, partitions, TOPIC_PARTITIONS):
-                count = min(TOPIC_PARTITIONS, partitions - first)
-                await cluster.create_topic(f"topic-{first}", partitions=count)
-                for number in range(count):
-                    await cluster.produce(f"topic-{first}", b"x", partition=number)
-        await cluster.produce("topic-0", b"x")
-        return (time.perf_counter() - start) * 1000
-
-
-def stored_starts(sizes: Sequence[int], count: int, json: Path | None) -> None:
-    """Measure starts after a clean stop, each in a fresh interpreter."""
-    table = table_of("partitions", "clean start to the first ack, median ms", "least", "most")
-    samples = {}
-    for partitions in sizes:
-        with tempfile.TemporaryDirectory() as folder:
-            command = [sys.executable, "-m", "benchmarks.bench_start", "--folder", folder]
-            command += ["--child", str(partitions)]
-            runs = [float(subprocess.check_output(command, cwd=ROOT)) for _ in range(count + 1)]
-        times = samples[str(partitions)] = runs[1:]
-        figures = partitions, statistics.median(times), min(times), max(times)
-        table.add_row(*(f"{figure:,.0f}" for figure in figures))
-    publish("stored-start", [table], {"start_ms": samples}, json)
-
-
 @click.command(context_settings={"show_default": True})
 @click.option("--processes", "process_count", type=click.IntRange(1), default=10)
 @click.option("--clusters", "cluster_count", type=click.IntRange(1), default=50)
 @click.option("--systems", default="minikafka", help="Names, comma separated.")
 @click.option("--json", type=click.Path(path_type=Path), help="Where the result goes.")
 @click.option("--child", default=0, hidden=True)
-@click.option(
-    "--stored", type=click.IntRange(1), multiple=True, help="Measure only a start from files with so many partitions."
-)
-@click.option("--folder", default="", hidden=True)
-def main(
-    process_count: int,
-    cluster_count: int,
-    systems: str,
-    json: Path | None,
-    child: int,
-    stored: tuple[int, ...],
-    folder: str,
-) -> None:
+def main(process_count: int, cluster_count: int, systems: str, json: Path | None, child: int) -> None:
     """Measure start-up and empty memory; prints a table, writes JSON."""
-    if folder:
-        print(asyncio.run(stored_start(folder, child)))
-        return
-    if stored:
-        stored_starts(stored, process_count, json)
-        return
     if child:
         print(json_module.dumps(asyncio.run(many_clusters(child))))
         return

@@ -6,7 +6,7 @@ import subprocess
 from collections import defaultdict
 from pathlib import Path
 
-__all__ = ["cpu_seconds", "machine", "peak_mib", "process_tree", "read_bytes", "resident_mib", "settle"]
+__all__ = ["cpu_seconds", "machine", "process_tree", "resident_mib", "settle"]
 
 END_TIMEOUT_S = 20.0
 # Fields of /proc/<pid>/stat behind the command's closing bracket, which may hold blanks.
@@ -44,21 +44,6 @@ def resident_mib(pid: int) -> float:
             continue
         kib += sum(int(line.split()[1]) for line in status.splitlines() if line.startswith("VmRSS:"))
     return kib / 1024
-
-
-def _figure(pid: int, file: str, name: str) -> int:
-    lines = Path(f"/proc/{pid}/{file}").read_text().splitlines()
-    return next(int(line.split()[1]) for line in lines if line.startswith(f"{name}:"))
-
-
-def peak_mib(pid: int) -> float:
-    """The largest resident memory that one process has had, in MiB."""
-    return _figure(pid, "status", "VmHWM") / 1024
-
-
-def read_bytes(pid: int) -> int:
-    """The bytes that one process has read from files so far, cached or not."""
-    return _figure(pid, "io", "rchar")
 
 
 def cpu_seconds(pid: int) -> float:
