@@ -6,6 +6,7 @@ The first run installs CPython from conda-forge into build/windows, and the whee
 a virtual environment there. docs/reference/systems.md lists what Wine cannot show.
 """
 
+import json
 import os
 import shutil
 import subprocess
@@ -16,6 +17,10 @@ ROOT = Path(__file__).resolve().parents[1]
 HOME = ROOT / "build" / "windows"
 BASE, VENV = HOME / "python", HOME / "venv"
 PYTHON = "3.15"
+STAMP = HOME / f".installed-{PYTHON}"
+"""Has the version in its name, so that a folder with another Python is made again."""
+
+SOURCE = ("--platform", "win-64", "--override-channels", "--channel", "conda-forge")
 PROGRAMS = {"wine": "wine and wine64", "ld": "binutils", "micromamba": ""}
 """The programs that a run needs, with their packages in Debian."""
 
@@ -58,22 +63,33 @@ def wine(*command: str) -> int:
             subprocess.run(["wineserver", "--kill"], env=variables, check=False)
 
 
+def missing_python() -> str | None:
+    """Return why no test can run if conda-forge has no build of our Python for Windows, and otherwise None.
+
+    A search that fails proves nothing, so it returns None too. The run then reports the failure.
+    """
+    if STAMP.exists() or shutil.which("micromamba") is None:
+        return None
+    search = subprocess.run(["micromamba", "search", "--json", *SOURCE, "python"], capture_output=True, check=False)
+    packages = [] if search.returncode else json.loads(search.stdout)["result"]["pkgs"]
+    if not packages or any(package["version"].startswith(f"{PYTHON}.") for package in packages):
+        return None
+    return f"conda-forge has no CPython {PYTHON} for Windows"
+
+
 def install_python() -> None:
     """Install CPython, and make the virtual environment."""
     shutil.rmtree(HOME, ignore_errors=True)
     create = ["micromamba", "create", "--yes", "--prefix", str(BASE)]
-    source = ["--platform", "win-64", "--override-channels", "--channel", "conda-forge"]
-    if subprocess.run([*create, *source, f"python={PYTHON}"], check=False, stdout=subprocess.DEVNULL).returncode:
-        sys.exit(
-            f"make windows has run no test, because micromamba cannot install CPython {PYTHON} for Windows. "
-            "If the lines above say that the package does not exist, run it again when conda-forge has a build."
-        )
+    subprocess.run([*create, *SOURCE, f"python={PYTHON}"], check=True, stdout=subprocess.DEVNULL)
     shutil.rmtree(BASE / "lib", ignore_errors=True)  # Wine would take it for `Lib`
     (BASE / "DLLs" / "_wmi.pyd").unlink()  # it ends Wine 8; `platform` works without it
     definition = HOME / "bcryptprimitives.def"
     definition.write_text(RANDOM_BYTES, "ascii")
     link = ["ld", "-m", "i386pep", "--shared", "--entry", "0"]
     subprocess.run([*link, "-o", BASE / "bcryptprimitives.dll", definition], check=True)
+    # Expect an obstacle here once there is a build: in CPython 3.14, `venv` calls CopyFile2, which aborts Wine 8. With
+    # 3.14, it was enough to delete `_winapi.CopyFile2` before `venv` runs, and again in a .pth file of the environment.
     if wine("winecfg", "-v", "win10") or wine(str(BASE / "python.exe"), "-m", "venv", "--without-pip", in_wine(VENV)):
         sys.exit("Wine cannot run CPython; WINEDEBUG=err+all shows the reason")
 
@@ -93,15 +109,16 @@ def install_packages() -> None:
 
 def main() -> int:
     """Install what is missing, and run the tests."""
+    if reason := missing_python():
+        sys.exit(f"make windows has run no test, because {reason}")
     for program, package in PROGRAMS.items():
         if shutil.which(program) is None:
             sys.exit(f"make windows needs {program}: install {package or 'it'}")
-    stamp = HOME / f".installed-{PYTHON}"  # so a folder with another Python is made again
-    if not stamp.exists():
+    if not STAMP.exists():
         install_python()
-    if not stamp.exists() or stamp.stat().st_mtime < (ROOT / "pyproject.toml").stat().st_mtime:
+    if not STAMP.exists() or STAMP.stat().st_mtime < (ROOT / "pyproject.toml").stat().st_mtime:
         install_packages()
-        stamp.touch()
+        STAMP.touch()
     return wine(str(VENV / "Scripts" / "python.exe"), "-m", "pytest", *sys.argv[1:])
 
 

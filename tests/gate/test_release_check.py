@@ -7,6 +7,8 @@ import pytest
 
 from benchmarks.page import RESULT_KEYS
 from tests.house.tree import plant
+from tools import windows
+from tools.release_check.__main__ import report
 from tools.release_check.record import RECORD, current_commit, read_record
 from tools.release_check.running import run_steps, states_of
 from tools.release_check.steps import Step, all_steps
@@ -92,6 +94,40 @@ def test_step_that_has_shown_nothing_does_not_pass(root):
     ]
     run_steps(steps, root)
     assert list(states_of(steps, root).values()) == ["failed", "skipped", "needs no-such-program, $NO_SUCH_VARIABLE"]
+
+
+def test_step_with_an_obstacle_is_reported_as_not_run_and_does_not_fail_the_check(root, capsys):
+    blocked = step("blocked", needs=("no-such-program",), obstacle=lambda: "there is no build")
+    assert report([blocked], 1, root) == 1  # the check has not looked for the build yet
+    run_steps([blocked, step("good")], root)
+    assert steps_that_ran(root) == ["good"]
+    assert report([blocked, step("good")], 2, root) == 0
+    assert (
+        f"not run    blocked (not run at {current_commit(root)}, because there is no build)" in capsys.readouterr().out
+    )
+    assert report([blocked, step("never")], 2, root) == 1
+
+
+def test_step_runs_as_soon_as_its_obstacle_is_gone(root):
+    run_steps([step("one", "false", obstacle=lambda: "there is no build")], root)
+    steps = [step("one", "false", obstacle=lambda: None)]
+    run_steps(steps, root)
+    assert states_of(steps, root) == {"one": "failed"}
+
+
+@pytest.mark.parametrize(
+    ("versions", "exit_code", "is_missing"),
+    [(["3.14.7"], 0, True), (["3.14.7", f"{windows.PYTHON}.0"], 0, False), ([], 0, False), (["3.14.7"], 1, False)],
+)
+def test_python_for_windows_is_missing_only_if_a_search_has_found_other_versions(
+    versions, exit_code, is_missing, tmp_path, monkeypatch
+):
+    found = json.dumps({"result": {"pkgs": [{"version": version} for version in versions]}})
+    plant(tmp_path, "micromamba", f"#!/bin/sh\necho '{found}'\nexit {exit_code}\n")
+    (tmp_path / "micromamba").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(windows, "STAMP", tmp_path / "not-installed")
+    assert (windows.missing_python() is not None) is is_missing
 
 
 def test_uncommitted_code_gets_no_result(root):

@@ -3,15 +3,17 @@
 import argparse
 import sys
 from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
 
-from tools.release_check.record import ROOT, read_record
+from tools.release_check.record import ROOT, Result, read_record
 from tools.release_check.running import run_steps, states_of
-from tools.release_check.steps import all_steps
+from tools.release_check.steps import Step, all_steps
 lazy from tools import gen_docs
 
 
 def main() -> int:
-    """Return 0 only if every chosen step has passed."""
+    """Return 0 only if every chosen step has passed, or cannot run on any machine."""
     parser = argparse.ArgumentParser(prog="release-check", description=__doc__)
     steps = {step.name: step for step in all_steps()}
     which = parser.add_mutually_exclusive_group()
@@ -34,16 +36,23 @@ def main() -> int:
             return 130
         finally:
             gen_docs.main([])
-    states = states_of(chosen, ROOT)
-    record = read_record(ROOT)
+    return report(chosen, len(steps), ROOT)
+
+
+def report(chosen: Sequence[Step], step_count: int, root: Path) -> int:
+    """Print the states of the chosen steps, and return the exit code."""
+    states = states_of(chosen, root)
+    record = read_record(root)
     for name, state in states.items():
-        last = record.get(name)
-        print(
-            f"{state:10} {name}" + (f" ({last['outcome']} at {last['commit']} in {last['seconds']} s)" if last else "")
-        )
+        print(f"{state:10} {name}" + (f" ({_describe(record[name])})" if name in record else ""))
     counts = Counter(states.values())
-    print(f"{len(chosen)} of {len(steps)} steps:", ", ".join(f"{count} {state}" for state, count in counts.items()))
-    return 0 if counts.keys() == {"passed"} else 1
+    print(f"{len(chosen)} of {step_count} steps:", ", ".join(f"{count} {state}" for state, count in counts.items()))
+    return 0 if counts.keys() <= {"passed", "not run"} else 1
+
+
+def _describe(result: Result) -> str:
+    ending = f", because {result['reason']}" if "reason" in result else f" in {result['seconds']} s"
+    return f"{result['outcome']} at {result['commit']}{ending}"
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ _MAKE_VARIABLES = ("MAKEFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "ARGS", "T", "TIER
 
 
 def states_of(steps: Sequence[Step], root: Path) -> dict[str, str]:
-    """Return each step's state: passed, failed, skipped, outdated, not run, or what it needs in order to run."""
+    """Return each step's state: passed, failed, skipped, not run, outdated, pending, or what it needs to run."""
     record = read_record(root)
     digest = package_digest(root)
 
@@ -41,7 +41,7 @@ def states_of(steps: Sequence[Step], root: Path) -> dict[str, str]:
             return str(result["outcome"])
         if missing := step.missing_needs():
             return f"needs {', '.join(missing)}"
-        return "outdated" if result else "not run"
+        return "outdated" if result else "pending"
 
     return {step.name: state(step) for step in steps}
 
@@ -52,15 +52,25 @@ def run_steps(steps: Sequence[Step], root: Path, *, again: bool = False) -> None
         sys.exit("release-check: a result must belong to a commit; commit your changes first")
     states = states_of(steps, root)
     for step in steps:
-        if (again or states[step.name] != "passed") and not step.missing_needs():
+        if states[step.name] == "passed" and not again:
+            continue
+        if reason := step.obstacle and step.obstacle():
+            runs = [{"command": command} for command in step.commands]
+            result = _origin(root) | {"outcome": "not run", "reason": reason, "seconds": 0, "runs": runs}
+            store_result(root, step.name, result)
+        elif not step.missing_needs():
             result = _run_step(step, root)
             if has_uncommitted_code(root) or package_digest(root) != result["package"]:
                 sys.exit(f"release-check: the code changed during the step {step.name!r}; commit it and run again")
             store_result(root, step.name, result)
 
 
+def _origin(root: Path) -> Result:
+    return {"commit": current_commit(root), "version": current_version(root), "package": package_digest(root)}
+
+
 def _run_step(step: Step, root: Path) -> Result:
-    result: Result = {"commit": current_commit(root), "version": current_version(root), "package": package_digest(root)}
+    result = _origin(root)
     work = root / "build" / "release-check" / result["package"] / step.name
     work.mkdir(parents=True, exist_ok=True)
     print(f"{step.name}: the output is in {work.relative_to(root)}", flush=True)

@@ -2,10 +2,12 @@
 
 import os
 import shutil
+from collections.abc import Callable
 from typing import Literal, NamedTuple
 
 from benchmarks.page import PAGE, commands
 from tests.histories.history import MEASURED_SEEDS
+from tools.windows import missing_python
 
 _JAVA = ("java", "mvn")
 _PYTEST_SUMMARY = r"\d+ (?:passed|failed|skipped|error).* in [\d.]+s"
@@ -25,6 +27,8 @@ class Step(NamedTuple):
         exit_codes: the exit codes with which a command passes.
         group: every release needs the `required` steps, which take at most two hours on two cores. The
             README quotes the results of the `readme` steps beside the version number.
+        obstacle: returns why no machine can run the step at present, or None. With a reason, the step is
+            recorded as "not run", which does not fail the check.
     """
 
     name: str
@@ -33,6 +37,7 @@ class Step(NamedTuple):
     figures: str | None = _PYTEST_SUMMARY
     exit_codes: tuple[int, ...] = (0,)
     group: Literal["required", "readme", "long"] = "required"
+    obstacle: Callable[[], str | None] | None = None
 
     def missing_needs(self) -> list[str]:
         """Return the programs and variables that this machine lacks."""
@@ -60,7 +65,7 @@ def _required_steps() -> list[Step]:
         Step("image", ["make image"], ("docker|podman|buildah",)),
         Step("schemathesis", ["SCHEMATHESIS_DIVISOR=10 make schemathesis"]),
         Step("versions", ["make versions"]),
-        Step("windows", ["make windows ARGS='-n 2'"], ("wine", "micromamba")),
+        Step("windows", ["make windows ARGS='-n 2'"], ("wine", "micromamba"), obstacle=missing_python),
         Step("incidents", ["make incidents"], figures=None),
         # One process must run a whole file, because a test counts what the others in its file have compared.
         Step("conformance", [f"make conformance ARGS='-n 3 --dist loadfile {without_slow}'"], _JAVA),
