@@ -15,6 +15,7 @@ from minikafka.cluster.nodes.hosting import BrokerEnvironment, DirectoryIds
 from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import TimeSource
+from minikafka.core.base.clock_leads import ClockLeads
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.core.log.storage import MemoryStorage
@@ -39,13 +40,15 @@ class SimClock:
 
     Attributes:
         advanced_by_ms: how far the monotonic clock and the wall clock were advanced.
+        leads: what that was when each record was written.
     """
 
-    __slots__ = ("_loop", "advanced_by_ms")
+    __slots__ = ("_loop", "advanced_by_ms", "leads")
 
     def __init__(self, loop: SimLoop) -> None:
         self._loop = loop
         self.advanced_by_ms = 0
+        self.leads = ClockLeads()
 
     def monotonic_ms(self) -> int:
         """Return virtual milliseconds since the start, rounded down, plus the lead."""

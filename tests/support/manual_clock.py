@@ -1,5 +1,7 @@
 """A clock that a test sets."""
 
+from minikafka.core.base.clock_leads import ClockLeads
+
 __all__ = ["ManualClock"]
 
 
@@ -8,6 +10,7 @@ class ManualClock:
 
     __slots__ = ("_now_ms", "_wall_offset_ms")
     advanced_by_ms = 0
+    leads = ClockLeads()
 
     def __init__(self, now_ms: int = 0, wall_ms: int = 1_700_000_000_000) -> None:
         self._now_ms = now_ms

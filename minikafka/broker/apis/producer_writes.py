@@ -1,4 +1,4 @@
-"""Reports the batches of producers to the history of clients: stored ones, refused ones, and what a fault rule changes."""
+"""Reports the batches of producers to the history of clients and the clock: stored ones, refused ones, and what a fault rule changes."""
 
 from contextlib import suppress
 
@@ -19,13 +19,15 @@ def note_append(
     """Note a batch that a leader has accepted. If its response gets an error later, so must the result."""
     if context.appends is not None:
         context.appends.append((partition.topic_partition, partition.topic_id, info))
+    broker = context.broker
+    if (lead_ms := broker.clock.advanced_by_ms) and not info.duplicate:
+        broker.clock.leads.on_append(partition.topic_id, partition.topic_partition.partition, info.base_offset, lead_ms)
     shared = context.shared_round
     write = None if shared is None else shared.open_write
     if write is not None and write.partition is partition.topic_partition and batch.producer_id < 0:
         write.end = info.last_offset + 1
         return write
-    broker = context.broker
-    sent_ms = (context.sent_ms or context.received_ms) - broker.clock.advanced_by_ms
+    sent_ms = (context.sent_ms or context.received_ms) - lead_ms
     write = Write(
         partition.topic_partition,
         partition.topic_id,

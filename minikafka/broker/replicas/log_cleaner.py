@@ -38,8 +38,6 @@ class LogCleaner:
         self._metadata = services.metadata
         self._work = services.work
         self._running = False
-        # For each advance of the clock: the end of the log, and how far the clock was ahead then.
-        self._leads: dict[PartitionLog, tuple[tuple[Offset, int], ...]] = {}
         self._uncleanable: dict[TopicPartition, PartitionLog] = {}
 
     def run_retention(self) -> None:
@@ -62,7 +60,7 @@ class LogCleaner:
             # DIVERGENCE(retention-on-leader): Kafka's followers apply retention too.
             if partition.leader is not None and is_known:
                 before, size_bytes = partition.log.log_start_offset, _size_bytes(partition.log)
-                lead_ms = partial(self._clock_lead_ms_when_written, partition.log)
+                lead_ms = partial(self._clock_lead_ms_when_written, partition)
                 if apply_retention(partition.log, now_timestamp_ms, lead_ms, partial(self._report, partition)) > before:
                     # Followers need the new log start to delete these records, too.
                     partition.wake_waiting_requests()
@@ -86,24 +84,11 @@ class LogCleaner:
             limit=log.config.retention_bytes if is_by_size else log.config.retention_ms,
         )
 
-    def record_log_ends_before_clock_advance(self) -> None:
-        """Remember which records are older than the advance of the clock that begins now.
-
-        The clocks of producers do not change. So their new records would look as old as all
-        advances together, and the next check would delete them.
-        """
-        mark = self._clock.advanced_by_ms
-        self._leads = {
-            replica.log: (*self._leads.get(replica.log, ()), (replica.log.log_end_offset, mark))
-            for replica in self._replicas
-        }
-
-    def _clock_lead_ms_when_written(self, log: PartitionLog, offset: Offset) -> int:
+    def _clock_lead_ms_when_written(self, partition: Partition, offset: Offset) -> int:
         """Return how far the clock was advanced when the record at `offset` was written."""
-        if log.config.uses_log_append_time:
+        if partition.log.config.uses_log_append_time:
             return 0
-        leads = self._leads.get(log, ())
-        return next((lead for end, lead in leads if offset < end), self._clock.advanced_by_ms)
+        return self._clock.leads.at(partition.topic_id, partition.topic_partition.partition, offset)
 
     def expire_producers(self) -> None:
         """Forget producers that have written nothing for `producer.id.expiration.ms`."""

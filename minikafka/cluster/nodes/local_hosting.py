@@ -23,6 +23,7 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.nodes.waking import let_sockets_be_read
 from minikafka.core.base.addresses import ClientListener, format_host_port
 from minikafka.core.base.clock import LoopClock
+from minikafka.core.base.clock_leads import ClockLeads
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.saved_log import SavedLog, SavedStorage
 from minikafka.core.log.storage import MemoryStorage
@@ -56,12 +57,14 @@ _ENDINGS = {"close": Connection.close, "reset": Connection.reset_both_ends, "sil
 class Disks(Struct, frozen=True):
     """Copies of the brokers' storages, with the state of open logs and the ids of the disks.
 
-    `advanced_by_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
+    `advanced_by_ms` is how far the clock was advanced. The timestamps on the disks follow that clock,
+    apart from those that producers have set, for which `clock_leads` has the difference.
     """
 
     storages: Mapping[int, SavedStorage]
     directories: DirectoryIds
     advanced_by_ms: int
+    clock_leads: ClockLeads
 
 
 class LocalHosting:
@@ -284,7 +287,7 @@ class LocalHosting:
             logs: the state of the open logs, by broker and name.
         """
         storages = {broker: SavedStorage(storage, logs.get(broker, {})) for broker, storage in self._storages.items()}
-        return Disks(storages, self._directories.copy(), self.clock.advanced_by_ms)
+        return Disks(storages, self._directories.copy(), self.clock.advanced_by_ms, self.clock.leads.copy())
 
     def storage(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the storage of a broker; an empty one if the broker is new."""
@@ -312,6 +315,7 @@ class LocalHosting:
         self._storages |= {broker: SavedStorage(storage, storage.logs) for broker, storage in disks.storages.items()}
         self._directories = disks.directories.copy()
         self.clock.advanced_by_ms = disks.advanced_by_ms
+        self.clock.leads = disks.clock_leads.copy()
 
     def assign_listener_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
         """Return the listeners with a reserved port for port 0; see `ReservedPorts`."""

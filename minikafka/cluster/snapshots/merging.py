@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
 from minikafka.cluster.snapshots.restored_logs import append_later_batches
 from minikafka.cluster.snapshots.saved_cluster import SavedCluster, changed_partitions, have_same_acls
+from minikafka.core.base.clock_leads import ClockLeads
 from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.base.mappings import apply_changes, apply_to_items, changed_keys, with_keys_from
 from minikafka.core.log.saved_log import SavedStorage
@@ -68,7 +69,8 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         base,
         running=running,
         registered=tuple(broker for broker in base.registered if broker in running),
-        disks=replace(base.disks, advanced_by_ms=advanced_by_ms),
+        # The parts had different clocks, so retention counts all their records from now on.
+        disks=replace(base.disks, advanced_by_ms=advanced_by_ms, clock_leads=ClockLeads(advanced_by_ms)),
         marks=marks,
         image=_apply_image_difference(base.image, before.image, after.image, topics),
         members=apply_changes(base.members, before.members, after.members),

@@ -117,8 +117,6 @@ class ClusterClock:
             # Let the brokers notice closed connections first, so that those sessions can
             # expire.
             await self._wait_until_idle()
-            for node in self._nodes.values():
-                node.broker.cleaner.record_log_ends_before_clock_advance()
             skipped_ms = 0
             for step in range(1, STEPS_MAX + 1):
                 for node in self._nodes.values():

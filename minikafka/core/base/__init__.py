@@ -7,7 +7,7 @@ Start with `ids.py` and `errors.py`, which nearly every module imports.
 
     identities             ids.py, errors.py, principal.py, addresses.py
     older releases         release_rules.py
-    time and chance        clock.py, seeds.py
+    time and chance        clock.py, clock_leads.py, seeds.py
     work without a loop    decisions.py, deferred.py, steps.py, coroutines.py
     history and logs       events.py, event_reasons.py, logs.py
     users' input           arguments.py, plain_values.py, placeholders.py, properties.py,

@@ -10,6 +10,8 @@ import contextvars
 from collections.abc import Callable
 from typing import Any, Protocol
 
+from minikafka.core.base.clock_leads import ClockLeads
+
 
 class Clock(Protocol):
     """A monotonic clock, a steady clock and a wall clock."""
@@ -17,6 +19,11 @@ class Clock(Protocol):
     @property
     def advanced_by_ms(self) -> int:
         """How far `cluster.clock.advance` has moved the monotonic clock and the wall clock."""
+        ...
+
+    @property
+    def leads(self) -> ClockLeads:
+        """What `advanced_by_ms` was when each record was written."""
         ...
 
     def monotonic_ms(self) -> int:
@@ -71,14 +78,16 @@ class LoopClock:
 
     Attributes:
         advanced_by_ms: how far the monotonic clock and the wall clock were advanced.
+        leads: what that was when each record was written.
     """
 
-    __slots__ = ("_loop_time", "_wall", "advanced_by_ms")
+    __slots__ = ("_loop_time", "_wall", "advanced_by_ms", "leads")
 
     def __init__(self, loop_time: Callable[[], float], wall: Callable[[], int]) -> None:
         self._loop_time = loop_time
         self._wall = wall
         self.advanced_by_ms = 0
+        self.leads = ClockLeads()
 
     def monotonic_ms(self) -> int:
         """Return the loop's time in milliseconds, rounded down, plus the lead."""

@@ -56,6 +56,29 @@ async def test_record_written_after_a_clock_advance_gets_its_full_retention() ->
         assert cluster.records("orders") == []
 
 
+@pytest.mark.parametrize("step", ["restart", "advance while down", "restore"])
+async def test_records_keep_their_age_across_a_restart_or_a_snapshot(step: str) -> None:
+    async with AsyncCluster(1, {"log.retention.hours": 3}, topics=["old", "new"]) as cluster:
+        await cluster.produce("old", "tea")
+        if step != "advance while down":
+            await cluster.clock.advance(hours=2)
+        if step == "restore":
+            await cluster.produce("new", "coffee")
+            snapshot = await cluster.snapshot()
+            await cluster.clock.advance(days=1)
+            await cluster.produce("old", "milk")
+            await cluster.restore(snapshot)
+        else:
+            await cluster.stop(1)
+            if step == "advance while down":
+                await cluster.clock.advance(hours=2)
+            await cluster.restart(1)
+            await cluster.produce("new", "coffee")
+        await cluster.wait_for_leader("old")
+        await cluster.clock.advance(hours=2)
+        assert [len(cluster.records(topic)) for topic in ("old", "new")] == [0, 1]
+
+
 @pytest.mark.long
 async def test_paused_follower_does_not_hold_up_a_clock_advance() -> None:
     """The clock waits for it no longer than its patience."""
