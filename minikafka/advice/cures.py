@@ -214,7 +214,7 @@ def skip_record(group: str, topic: str, partition: int, offset: int) -> Cure:
     options = [f"--topic={topic}"] if topic.startswith("-") else ["--topic", topic]
     options += ["--partition", str(partition), "--to", str(offset + 1)]
     arguments = [*options, "--", group] if group.startswith("-") else [group, *options]
-    step = Step("to give up this record, stop the consumers and run: minikafka groups reset {arguments}")
+    step = Step("give the record up: stop the consumers and run: minikafka groups reset {arguments}")
     return Cure((step,), values=frozendict(arguments=shlex.join(arguments)))
 
 

@@ -194,7 +194,7 @@ async def _(s, is_wrong):
 @pair(
     "stuck",
     "stuck at orders-0 offset 2: it was sent that record 3 times.* Either your handler fails on it.*"
-    "To give up this record, .*groups reset billing --topic orders --partition 0 --to 3$",
+    "Only if the handler fails on this record, give the record up: .*groups reset billing --topic orders --partition 0 --to 3$",
     "or the consumer stops or pauses for another reason first",
 )
 async def _(s, is_wrong):

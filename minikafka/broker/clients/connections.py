@@ -340,6 +340,7 @@ class PartitionFetcher(Struct, eq=False):
         first_offset: where it began.
         is_recreated: True if its connection has fetched a deleted topic of this name.
         move: its start or its last jump.
+        previous_move_ms: the time of the move before that.
         slots: those for which a group has begun to follow it.
         origin, run_origin: the edge of the log, if the client had looked up that offset, or the start of this run.
         start, end, epoch: the records of the current run. `end` is also the offset of the next fetch.
@@ -359,6 +360,7 @@ class PartitionFetcher(Struct, eq=False):
     end: Offset
     is_recreated: bool = False
     move: Move = Move(0, NO_LEADER_EPOCH)
+    previous_move_ms: int = 0
     slots: dict[ConnectionSlot, None] = {}
     origin: LogEdge | None = None
     run_origin: LogEdge | None = None
@@ -393,7 +395,7 @@ class PartitionFetcher(Struct, eq=False):
 
     def note_move(self, move: Move, origin: LogEdge | None) -> None:
         """Store the facts about the start of the current run."""
-        self.move, self.run_origin = move, origin
+        self.previous_move_ms, self.move, self.run_origin = self.move.at_ms, move, origin
         if not self.run_count:
             self.origin = origin
 

@@ -59,6 +59,10 @@ class MemberLifetime:
         if is_new and now_ms != self.advanced_ms:
             self.advanced_before_ms, self.advanced_ms = self.advanced_ms, now_ms
 
+    def has_advanced_after(self, time_ms: int) -> bool:
+        """Return True if it has committed a new offset, in any partition, after this time."""
+        return self.advanced_ms > max(time_ms, self.joined_ms)
+
     def on_join_accepted(self, rebalance_timeout_ms: float, *, is_static: bool) -> None:
         """Note the settings in its JoinGroup or its first heartbeat."""
         self.rebalance_timeout_ms, self.is_static = rebalance_timeout_ms, is_static

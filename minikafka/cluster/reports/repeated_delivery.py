@@ -12,6 +12,7 @@ from math import inf
 from typing import Literal, NamedTuple
 
 from minikafka.advice.reasons import DepartureReason
+from minikafka.broker.clients.delivery_periods import DeliveryPeriod
 from minikafka.broker.clients.group_history import GroupHistory
 from minikafka.broker.clients.group_progress import GroupProgress
 from minikafka.broker.clients.handovers import Handover, MemberLifetime
@@ -26,7 +27,7 @@ from minikafka.core.base.ids import Offset, TopicPartition
 type RepeatReason = DepartureReason | Literal["last-record", "commit", "reset", "lost"]
 
 STUCK_DELIVERIES = 3
-"""A group is stuck if it was sent its next record this many times."""
+"""A group is stuck if it was sent its next record this many times, without progress in between."""
 _READ_BYTES_MAX = 4 << 20
 _TIMEOUTS = ("slow", "late", "silent", "unreachable")
 
@@ -224,7 +225,8 @@ def _find_next_record(committed: Offset | None, hypothesis: Hypothesis, log: Com
 def _count_deliveries(hypothesis: Hypothesis, record: Piece) -> int:
     """Return how often a group was sent a record since its offset last went back.
 
-    A member that gets its own partition back in a rebalance counts once.
+    A member that gets its own partition back in a rebalance counts once. So do all deliveries together after which the
+    consumer has made progress, because a consumer with a backlog prefetches records that it does not reach.
     """
     last = hypothesis.delivery_periods[-1] if hypothesis.delivery_periods else None
     if last is None or (last.rewind is None and not hypothesis.confirmed.gaps_within(*record)):
@@ -232,5 +234,18 @@ def _count_deliveries(hypothesis: Hypothesis, record: Piece) -> int:
     delivery_periods = takewhile(lambda each: each.rewind is last.rewind, reversed(hypothesis.delivery_periods))
     sent = [each for each in delivery_periods if not each.sent.gaps_within(*record)]
     rebalances = sum(each.follows_rebalance for each in sent)
-    runs = [sum(run.times for run in each.all_runs() if run.start == record[0]) for each in last.fetchers]
-    return max([len(sent), *runs]) - rebalances
+    idle = [each for each in sent if not _has_made_progress(each, record[0])]
+    deliveries = sum(not each.follows_rebalance for each in idle) + (len(idle) < len(sent))
+    runs = [
+        sum(run.times for run in each.all_runs() if run.start == record[0]) - rebalances
+        for each in last.fetchers
+        if last.lifetime is None or not last.lifetime.has_advanced_after(each.previous_move_ms)
+    ]
+    return max([deliveries, *runs])
+
+
+def _has_made_progress(period: DeliveryPeriod, next_offset: Offset) -> bool:
+    """Return True if the group has since passed some records of a delivery period, or its member any others."""
+    if period.sent.between(0, next_offset):
+        return True
+    return period.lifetime is not None and period.lifetime.has_advanced_after(period.began_ms)

@@ -34,8 +34,9 @@ def _lag_in(group: Group, partitions: Iterable[TopicPartition]) -> int:
 
 @rule(
     "stuck",
-    f"A group was sent its next record at least {STUCK_DELIVERIES} times, and its offset has not moved. Its handler "
-    "may fail on that record, it may stop for another reason, or it may not commit the record's offset plus 1.",
+    f"A group was sent its next record at least {STUCK_DELIVERIES} times, and its consumers have made no progress in "
+    "between. The handler may fail on that record or on a later one before the commit, the consumer may stop for another "
+    "reason, or it may not commit the record's offset plus 1. The cure applies only if the handler fails on that record.",
     cures.skip_record("billing", "orders", 2, 7),
 )
 def _stuck(facts: Facts) -> Iterator[Finding]:
@@ -45,11 +46,13 @@ def _stuck(facts: Facts) -> Iterator[Finding]:
             offset, times = stalls[partition]
             others = partitions[_STALLS_MAX:] if number == _STALLS_MAX else []
             likewise = t", and likewise in {others}" if others else t""
+            cure = cures.skip_record(name, partition.topic, partition.partition, offset)
             yield Finding(
                 t"group {name} is stuck at {partition} offset {offset}: it was sent that record {times:time}, and has "
-                t"not committed it{likewise}. Either your handler fails on it, or the consumer stops or pauses for "
-                t"another reason first, or your program does not commit the record's offset plus 1; your log tells which",
-                (Advice(cures.skip_record(name, partition.topic, partition.partition, offset)),),
+                t"not committed it{likewise}. Either your handler fails on it or on a later record before the commit, "
+                t"or the consumer stops or pauses for another reason first, or your program does not commit the "
+                t"record's offset plus 1; your log tells which",
+                (Advice(cure, condition="Only if the handler fails on this record"),),
                 (name,),
             )
 

@@ -297,3 +297,34 @@ async def test_fetch_that_is_still_waiting_when_its_member_leaves_is_no_delivery
         await s.sleep(1)
     await run_member(s, "second", 1, 1)
     assert (causes(s), s.cluster.trace("tea").count("sent")) == ("", 1)
+
+
+@simulated
+async def test_group_that_works_through_a_prefetched_backlog_is_not_stuck(s):
+    await s.cluster.produce("orders", [b"x"] * 20)
+    for commit in (3, 6, 9, 12):
+        await run_member(s, "job", 3, commit)
+    assert causes(s) == ""
+
+
+@sim.test(seeds=2, brokers=1, topics={"orders": 2}, config={"offsets.topic.num.partitions": 1})
+async def test_prefetched_partition_is_not_stuck_while_the_members_work_in_another_one(s):
+    waiting = TopicPartition("orders", 1)
+    for partition in (0, 1):
+        await s.cluster.produce("orders", [b"x"] * 20, partition=partition)
+
+    async def process_one(reader):
+        await s.sleep(1)  # both partitions are prefetched
+        record = await reader.getone(ORDERS)
+        await reader.commit({ORDERS: record.offset + 1})
+
+    for _ in range(4):
+        async with consumer(s) as reader:
+            await process_one(reader)
+    assert causes(s) == ""
+    async with consumer(s) as reader:
+        for _ in range(4):
+            await process_one(reader)
+            await reader.getone(waiting)
+            reader.seek(waiting, 0)  # as librdkafka does when it resumes
+        assert causes(s) == ""
