@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Collection, Iterable
+from itertools import pairwise
 from typing import Any
 
 MASK = "***"
@@ -12,6 +13,7 @@ _NAME = (
     r"[\w.-]*(?:password|passwd|pwd|secret|token|api[_-]?key|credentials?|(?<![a-z])pass"
     r"|[_.-]auth|user[_.-]info|cookie)"
 )
+_NAME_OR_KEY = rf"{_NAME}(?:[_.-](?:access[_.-])?key)?"
 _TOML_TEXT = r"""(?P<quote>"{3}|'{3}|["'])(?P<secret>(?:\\.|[^\\])+?)(?P=quote)"""
 _VALUE = r"""(?:\\?(?P<quote>["']))?(?P<secret>(?(quote)[^"'\n]+?(?=\\?["']|$)|[^\s"'&;]+))"""
 _FORMS = [
@@ -22,9 +24,9 @@ _FORMS = [
         r"(?<![\w.-])[\w.-]+:(?P<secret>[^\s@]+)@(?:tcp|unix)\(",
         r"authorization[=:] ?(?:[a-z][\w-]* (?!-))?(?P<secret>[^\s\"']+)",
         rf"[\"']{_NAME}\\?[\"'] *: *" + _VALUE,
-        rf"(?<![\w.-]){_NAME}(?:[_.-](?:access[_.-])?key)?=" + _VALUE,
+        rf"(?<![\w.-]){_NAME_OR_KEY}=" + _VALUE,
         rf"(?<![\w.-])(?:{_NAME}|[\w.]*(?:jaas\.config|keystore\.key))(?:[\"'] *| +)= *" + _TOML_TEXT,
-        rf"(?<![\w.-])--{_NAME} " + _VALUE,
+        rf"(?<![\w.-])-{_NAME_OR_KEY} " + _VALUE,
         r"\bredis-cli\b[^|;&\n]* -a " + _VALUE,
         r"\b(?:mysql|mariadb)\b[^|;&\n]* -p" + _VALUE,
         r"\bcurl\b[^|;&\n]* (?:-u|--user) [\"']?[^\s:]*:" + _VALUE,
@@ -32,7 +34,10 @@ _FORMS = [
 ]
 _PLACEHOLDER = re.compile(r"\{[a-z_]+(?:[:%][^{}\s]*)?\}")
 _HARMLESS = re.compile(r"true|false|\d{0,3}|\{dir\}/[\w./-]*|\w+://\{[^{}]*\}|[\W_]*", re.IGNORECASE)
-_WHOLE_VARIABLE = re.compile(rf"(?:{_NAME}|.*keystore\.key)=(.+)", re.IGNORECASE | re.DOTALL)
+_WHOLE_VARIABLE = re.compile(rf"(?:{_NAME_OR_KEY}|.*keystore\.key)=(.+)", re.IGNORECASE | re.DOTALL)
+_OPTION = re.compile(rf"-{_NAME_OR_KEY}", re.IGNORECASE)
+_SHELL_VARIABLE = re.compile(r"\$(?:[A-Z_][A-Z0-9_]*|[{(].*|env:\w+)")
+"""A password can begin with a dollar sign, too."""
 
 
 def make_password_masker(words: Iterable[str]) -> Callable[[str], str]:
@@ -47,6 +52,8 @@ def make_password_masker(words: Iterable[str]) -> Callable[[str], str]:
     words = list(words)
     line = " ".join(words)
     secrets = [match[1] for match in map(_WHOLE_VARIABLE.fullmatch, words) if match]
+    # An argument is a password as a whole, even with characters that would end one in a shell's line.
+    secrets += [value for option, value in pairwise(words) if _OPTION.fullmatch(option) and not value.startswith("--")]
     secrets += [match["secret"] for form in _FORMS for match in form.finditer(line)]
     literals = [
         re.compile(rf"(?<!\w)(?P<secret>{re.escape(secret)})(?!\w|://)")
@@ -104,7 +111,7 @@ def mask_passwords_in_json(data: Any, mask: Callable[[str], str]) -> Any:
 
 
 def _mask_match(match: re.Match[str]) -> str:
-    if match["secret"].startswith("$"):  # the name of a variable
+    if _SHELL_VARIABLE.fullmatch(match["secret"]):
         return match[0]
     start, end = (index - match.start() for index in match.span("secret"))
     return match[0][:start] + MASK + match[0][end:]

@@ -86,3 +86,14 @@ def test_passwords_in_an_experiment_file_are_masked(line):
     masked = make_password_masker(())(f'{line}\ntopic = "orders"\n')
     assert "pw1" not in masked
     assert masked.endswith('\ntopic = "orders"\n')
+
+
+@pytest.mark.parametrize("password", ["k9&Zq7;tail", "correct horse battery", 'it"s-mine', "$ecret123"])
+@pytest.mark.parametrize(
+    "words", [["--password", "{}"], ["-password", "{}"], ["--secret-key", "{}"], ["--password={}"], ["SECRET_KEY={}"]]
+)
+def test_whole_password_of_an_argument_or_a_variable_is_masked(words, password):
+    words = [word.format(password) for word in words]
+    mask = make_password_masker(["worker", *words, "--verbose"])
+    assert mask(f"cannot log in with {password}.") == "cannot log in with ***."
+    assert mask(" ".join(words)) == " ".join(words).replace(password, "***")
