@@ -9,7 +9,7 @@ from minikafka.bench.clients.client_configs import (
     initial_member_client_ids,
     partition_for_each_key,
 )
-from minikafka.bench.experiment import NOT_VIRTUAL, ClientPlan, ConsumerPlan, Experiment, ProducerPlan
+from minikafka.bench.experiment import NOT_VIRTUAL, ClientPlan, ClusterPlan, ConsumerPlan, Experiment, ProducerPlan
 from minikafka.bench.figures import check_metric_is_measured, parse_expect_comparisons
 from minikafka.bench.file.client_setting_checks import check_client_settings
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
@@ -72,13 +72,19 @@ def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
     if cluster.controllers and cluster.voters:
         raise BadValue(("cluster", "controllers"), "give voters or controllers, not both")
     if cluster.bootstrap_servers is not None:
-        with attribute_errors_to(("cluster", "bootstrap_servers")):
-            parse_bootstrap_servers(cluster.bootstrap_servers)
-        if cluster.schema_registry:
-            message = "a running cluster gets no registry: put the address of yours into env"
-            raise BadValue(("cluster", "schema_registry"), message)
+        _check_running_cluster(cluster, cluster.bootstrap_servers)
     elif cluster.racks is not None and len(cluster.racks) != cluster.brokers:
         raise BadValue(("cluster", "racks"), f"racks needs {cluster.brokers} names, one for each broker")
+
+
+def _check_running_cluster(cluster: ClusterPlan, bootstrap_servers: str) -> None:
+    with attribute_errors_to(("cluster", "bootstrap_servers")):
+        parse_bootstrap_servers(bootstrap_servers)
+    if cluster.latency:
+        raise BadValue(("cluster", "latency"), "a run cannot delay the links of a running cluster: remove latency")
+    if cluster.schema_registry:
+        message = "a running cluster gets no registry: put the address of yours into env"
+        raise BadValue(("cluster", "schema_registry"), message)
 
 
 def _check_topics(experiment: Experiment) -> None:

@@ -53,6 +53,7 @@ def test_cluster_latency_survives_heal_and_applies_to_a_new_broker(text):
         ("latency = -1", "latency must be a number from 0"),
         ("latency = [2, 1]", "put the lower one first"),
         ("latency = 0.002, processes = true", "latency does not work with processes = true"),
+        ('latency = 0.002, bootstrap_servers = "kafka.invalid:9092"', "cannot delay the links of a running cluster"),
     ],
 )
 def test_impossible_latency_is_refused_with_its_line(cluster, message):
