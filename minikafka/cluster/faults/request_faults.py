@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from annotationlib import Format
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextvars import ContextVar
 from functools import partial
 from inspect import Signature, signature
@@ -22,6 +22,7 @@ from minikafka.core.base.seeds import Seeds
 from minikafka.faults.requests import ACTIONS, RequestFault
 lazy from minikafka.broker.requests.fault_rule import FaultRule
 lazy from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
+lazy from minikafka.broker.requests.protocol_names import did_you_mean
 lazy from minikafka.broker.requests.request_log import RequestLog
 lazy from minikafka.cluster.views.fault_events import record_first_firing
 
@@ -41,6 +42,15 @@ def _with_options_of_rules[F: Callable[..., Any]](*implied: str) -> Callable[[F]
         return method
 
     return decorate
+
+
+def _require_known_options(method: Callable[..., Any], options: Iterable[str]) -> None:
+    """Raise `TypeError` in the name of the method that the user has called, instead of that of `FaultRule`."""
+    known = signature(method).parameters
+    for name in options:
+        if name not in known:
+            hint = did_you_mean(name, known)
+            raise TypeError(f"{method.__name__}() got an unexpected keyword argument {name!r}{hint}")
 
 
 @with_argument_type_checks
@@ -165,6 +175,7 @@ class RequestFaults:
         Raises:
             ValueError: the API, the error or the broker does not exist.
         """
+        _require_known_options(self.fail_next, options)
         rule = FaultRule(api, error=error, times=times, **options)
         return self._check_and_add(rule, must_fire=not IS_RANDOM_FAULT.get())
 
@@ -183,4 +194,5 @@ class RequestFaults:
         Raises:
             ValueError: the API or the broker does not exist.
         """
+        _require_known_options(self.lose_response, options)
         return self.fail_next(api, times=times, drop=True, after=True, **options)

@@ -81,7 +81,11 @@ def test_lose_response_accepts_request_filters_and_rejects_other_actions():
     with Cluster(1) as cluster:
         fault = cluster.lose_response("EndTxn", transactional_id="till", nth=2)
         assert fault.rule == FaultRule("EndTxn", drop=True, after=True, transactional_id="till", nth=2, times=1)
-        with pytest.raises(ValueError, match="not drop and delay"):
+        with pytest.raises(TypeError, match=r"^lose_response\(\) got an unexpected keyword argument 'delay'"):
             cluster.lose_response("EndTxn", delay=1)
-        with pytest.raises(TypeError, match="topc"):
-            cluster.lose_response("Produce", topc="orders")
+
+
+@pytest.mark.parametrize("method", ["fail_next", "lose_response"])
+def test_error_for_a_misspelt_option_names_the_called_method(method):
+    with Cluster(1) as cluster, pytest.raises(TypeError, match=rf"^{method}\(\) .* 'topc'; did you mean topic\?$"):
+        getattr(cluster, method)("Produce", topc="orders")
