@@ -22,7 +22,7 @@ _SETTLING_MS = 5_000
 """A leader that has assigned the partitions without their metadata starts another rebalance within this time."""
 _STALLS_MAX = 3
 """The partitions of one stuck group that get a line each."""
-_ABSENCES = frozendict({Presence.GONE: "is disconnected", Presence.UNKNOWN: "has no connection to its coordinator"})
+_ABSENCES = frozendict({Presence.GONE: "is disconnected", Presence.UNKNOWN: "may have lost its coordinator"})
 
 
 def _lag_in(group: Group, partitions: Iterable[TopicPartition]) -> int:
@@ -77,14 +77,18 @@ def _awaited_member(facts: Facts) -> Iterator[Finding]:
 
 @rule(
     "absent-member",
-    "A member is disconnected, and keeps its partitions until its session expires.",
+    "A member is disconnected, and keeps its partitions until its session expires. If it may be connecting again, that "
+    "counts only while records wait for it.",
     cures.LOWER_SESSION_TIMEOUT,
 )
 def _absent_member(facts: Facts) -> Iterator[Finding]:
     for group in facts.groups.values():
         awaited = _awaited_members(facts, group)
         for member in (each for each in group.members if each.partitions and each.member_id not in awaited):
-            if absence := _ABSENCES.get(facts.known.presence(group, member)):
+            presence = facts.known.presence(group, member)
+            if presence is Presence.UNKNOWN and not _lag_in(group, member.partitions):
+                continue
+            if absence := _ABSENCES.get(presence):
                 yield Finding(
                     t"group {group.name}: {Member(member.client_id, member.member_id)} {absence}, and holds "
                     t"{list(member.partitions)}{_state_deadline(facts, group, member, is_awaited=False)}",
@@ -112,7 +116,8 @@ def _state_deadline(facts: Facts, group: Group, member: GroupMember, *, is_await
     """Say when the coordinator removes a member, unless the member acts first."""
     if (runner := facts.known.runner_of(group.name)) is None:
         return t""
-    is_absent = facts.known.presence(group, member) is not Presence.CONNECTED
+    presence = facts.known.presence(group, member)
+    is_absent = presence is not Presence.CONNECTED
     keys: list[tuple[str, ...]] = []
     if is_absent:  # the heartbeats of a connected member extend its session
         keys += [("heartbeat", group.name, member.member_id), ("session", group.name, member.member_id)]
@@ -128,6 +133,8 @@ def _state_deadline(facts: Facts, group: Group, member: GroupMember, *, is_await
     seconds = ceil(max(0, min(deadlines) - now_ms) / 1000)
     if not is_absent:
         return t"; it has {seconds} s left"
+    if presence is Presence.UNKNOWN:
+        return t"; unless it reaches the coordinator, it is removed in {seconds} s"
     if facts.brokers.data is not None:  # its clock cannot be advanced
         return t"; it is removed in {seconds} s"
     return t"; it is removed in {seconds} s, which clock.advance(seconds={seconds}) skips"

@@ -1,5 +1,6 @@
 """The summary says why a group was sent records again, and stays silent if nothing is wrong."""
 
+import asyncio
 import re
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
@@ -328,3 +329,17 @@ async def test_prefetched_partition_is_not_stuck_while_the_members_work_in_anoth
             await reader.getone(waiting)
             reader.seek(waiting, 0)  # as librdkafka does when it resumes
         assert causes(s) == ""
+
+
+@simulated
+async def test_member_that_may_connect_again_is_a_cause_only_while_records_wait(s):
+    await s.cluster.produce("orders", b"x")
+    async with consumer(s) as reader:
+        await take(reader, 1)
+        with s.cluster.lose_response("OffsetCommit"), s.cluster.faults.add(FaultRule("FindCoordinator", hold=True)):
+            committing = asyncio.ensure_future(reader.commit())
+            await s.sleep(1)
+            assert causes(s) == ""
+            await s.cluster.produce("orders", b"y")
+            assert "holds orders-0; unless it reaches the coordinator, it is removed in" in causes(s)
+        await committing
