@@ -20,7 +20,7 @@ lazy from minikafka.cluster.client.errors import raise_for_error_code
 lazy from minikafka.cluster.cluster import AsyncCluster
 lazy from minikafka.cluster.internals import brokers_of, waits_of
 lazy from minikafka.cluster.views.coordinators import describe_missing_coordinator, find_missing_coordinators
-lazy from minikafka.cluster.waits.group_view import Group, GroupMember
+lazy from minikafka.cluster.waits.group_view import Group, GroupMember, known_lag
 lazy from minikafka.core.base.errors import ErrorCode, KafkaError
 lazy from minikafka.core.base.ids import NO_LEADER, TopicPartition
 lazy from minikafka.core.wire.shapes import Shape, build_request, group_entries_by_topic, to_ms
@@ -72,6 +72,12 @@ class GroupBody(Fields):
     coordinator: Id
     members: list[GroupMemberBody]
     offsets: list[GroupOffsetBody]
+    lag: Annotated[
+        Lag | None,
+        openapi_description(
+            "The total, in which a partition without a committed offset counts from the start of its log. Null if the group has no committed offset, or if a part is unknown."
+        ),
+    ] = None
 
 
 _Unanswered: TypeAlias = Annotated[
@@ -195,6 +201,7 @@ def _describe_group(group: Group, coordinator: int) -> GroupBody:
             for partition, offset in group.offsets.items()
             if offset.committed is not None
         ],
+        lag=known_lag(group) if any(offset.committed is not None for offset in group.offsets.values()) else None,
     )
 
 

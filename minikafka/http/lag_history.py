@@ -8,7 +8,6 @@ from typing import Any
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.forwarding import is_background_observer
 from minikafka.cluster.polling import cancel_and_wait
-from minikafka.core.base.lag import sum_lags
 from minikafka.http.coordinator_queries import GroupBody, sample_groups
 
 SAMPLE_SECONDS = 2.0
@@ -45,11 +44,10 @@ class LagHistory:
                 del self._samples[name]
         for group in groups:
             name = group.group_id
-            lags = [offset.lag for offset in group.offsets]
             has_room = name in self._samples or len(self._samples) < GROUPS_MAX
-            if lags and None not in lags and has_room:
+            if group.lag is not None and has_room:
                 samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))
-                samples.append((time_ms, sum_lags(list(filter(None, lags)))))
+                samples.append((time_ms, group.lag))
 
     def samples_by_group(self) -> list[dict[str, Any]]:
         """Return the samples of each group."""

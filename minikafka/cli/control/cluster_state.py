@@ -7,7 +7,6 @@ from urllib.parse import quote
 
 from minikafka.cli.discovery.api_client import ApiClient, Unavailable
 from minikafka.cli.terminal.text import Harm, Health
-from minikafka.core.base.lag import sum_lags
 from minikafka.core.base.words import format_count, format_list
 from minikafka.http.coordinator_queries import GroupBody, GroupsBody
 from minikafka.http.routes.views import BrokerBody, BrokersBody, ClusterBody, PartitionBody, TopicBody, TopicsBody
@@ -63,15 +62,9 @@ def high_watermark(partition: PartitionBody) -> int | None:
     return next((log.high_watermark for log in partition.logs if log.broker == partition.leader), None)
 
 
-def total_lag(group: GroupBody) -> int | None:
-    """Return a group's lag over all partitions, or None if it has no committed offset or a part is unknown."""
-    lags = [offset.lag for offset in group.offsets]
-    return sum_lags(list(filter(None, lags))) if lags and None not in lags else None
-
-
 def format_lag(group: GroupBody) -> str:
     """Return a group's lag for a terminal, where a dash only means that it has no offsets."""
-    if (lag := total_lag(group)) is not None:
+    if (lag := group.lag) is not None:
         return Harm(f"{lag:,}") if lag < 0 else f"{lag:,}"
     return Harm("unknown") if group.offsets else "-"
 

@@ -10,7 +10,6 @@ from minikafka.cli.control.cluster_state import (
     fetch_cluster_snapshot,
     format_lag,
     high_watermark,
-    total_lag,
 )
 from minikafka.cli.control.rows import BROKER_COLUMNS, broker_row, mark_state, print_rows
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
@@ -111,6 +110,5 @@ def _loss_row(loss: LossBody) -> Sequence[str]:
 
 
 def _group_row(group: GroupBody) -> Sequence[str]:
-    lag = total_lag(group)
-    plain = "-" if lag is None else str(lag)
+    plain = "-" if group.lag is None else str(group.lag)
     return (group.group_id, group.type, group.state, format_lag(group) if is_stdout_terminal() else plain)

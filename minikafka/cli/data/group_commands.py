@@ -28,10 +28,9 @@ from minikafka.cluster.admin.offset_reset import (
     refuse_offset_beyond_all_ends,
 )
 from minikafka.cluster.remote.remote_group_source import OFFSETS_TOPIC, RemoteGroupSource
-from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator, with_offsets
+from minikafka.cluster.waits.group_view import Group, known_lag, read_group, read_groups_of_coordinator, with_offsets
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.lag import sum_lags
 
 _SUMMARY = ("GROUP", "TYPE", "STATE", "MEMBERS", "LAG")
 
@@ -104,9 +103,7 @@ def _require_single_coordinators(names: Sequence[str]) -> None:
 
 
 def _group_summary_row(group: Group) -> tuple[str, ...]:
-    lags = [offset.lag for offset in group.offsets.values()]
-    total = None if not lags or None in lags else sum_lags(list(filter(None, lags)))
-    return (group.name, group.kind, group.state or "-", str(len(group.members)), _number_or_dash(total))
+    return (group.name, group.kind, group.state or "-", str(len(group.members)), _number_or_dash(known_lag(group)))
 
 
 def _number_or_dash(value: int | None) -> str:

@@ -135,9 +135,14 @@ class Group:
         members = format_count(len(self.members), "member")
         if self.kind != "share" and not self.offsets and not self.members:
             return f"group {self.name}: {self.state}, {members}, no committed offsets"  # its backlog is unknown
-        lags = [offset.lag for offset in self.offsets.values()]
-        lag = "unknown" if self.kind == "share" or not lags or None in lags else self.lag
-        return f"group {self.name}: {self.state}, {members}, lag {lag}"
+        lag = known_lag(self)
+        return f"group {self.name}: {self.state}, {members}, lag {'unknown' if lag is None else lag}"
+
+
+def known_lag(group: Group) -> int | None:
+    """Return the lag over all partitions that a group reads; None if it reads none, or if a part is unknown."""
+    lags = [offset.lag for offset in group.offsets.values()]
+    return None if not lags or None in lags else group.lag
 
 
 def describe_negative_lag(group: Group) -> str | None:

@@ -77,10 +77,6 @@ function fillGroup(card, group) {
   const { parts } = card;
   const isShare = group.type === "share";
   card.group = group;
-  const lags = group.offsets.map((offset) => offset.lag);
-  // As in `sum_lags`, a backlog does not cancel out an offset beyond the end of a log.
-  const beyond = lags.filter((value) => value < 0);
-  const lag = (beyond.length > 0 ? beyond : lags).reduce((sum, value) => sum + value, 0);
   setText(parts.state, group.state ?? "");
   setAttribute(parts.state, "data-tone", TONES[group.state] ?? "warn");
   fillMissed(parts.missed, group);
@@ -88,7 +84,7 @@ function fillGroup(card, group) {
   parts.remove.hidden = parts.lag.hidden = parts.state.hidden = group.isListed === false;
   parts.reset.hidden = group.isListed === false || isShare;
   setText(parts.facts, group.isListed === false ? "no coordinator lists it" : facts.join(" · "));
-  setText(parts.lag, isShare ? "lag unknown" : lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
+  setText(parts.lag, isShare ? "lag unknown" : group.offsets.length === 0 ? "no committed offsets" : `lag ${group.lag === null ? "unknown" : count(group.lag)}`);
   const times = group.samples.map(([time]) => time);
   const most = Math.max(0, ...group.samples.map(([, value]) => value));
   const least = Math.min(0, ...group.samples.map(([, value]) => value));

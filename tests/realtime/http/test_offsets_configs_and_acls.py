@@ -8,7 +8,7 @@ import pytest
 from minikafka import Record
 from minikafka.faults import BrokerFault, cluster_faults
 from minikafka.http import lag_history
-from minikafka.http.coordinator_queries import GroupBody, GroupOffsetBody
+from minikafka.http.coordinator_queries import GroupBody
 from tests.support.http_api import Api, serving
 
 RESET = "/v1/groups/reset-offsets"
@@ -102,16 +102,13 @@ async def test_consumer_lag_history_is_collected_without_an_event_stream_subscri
 
 
 def test_lag_history_drops_old_samples_and_skips_unknown_lag() -> None:
-    """A partition without a leader has no lag, so the sum would be too low."""
-
-    def group(name, *lags):
-        offsets = [GroupOffsetBody("orders", index, 0, None, lag, lag) for index, lag in enumerate(lags)]
-        return GroupBody(name, "classic", "consumer", "Empty", 1, [], offsets)
+    def group(name, lag):
+        return GroupBody(name, "classic", "consumer", "Empty", 1, [], [], lag)
 
     history = lag_history.LagHistory()
     history.add_samples(0, [group("old", 1)])
     late = lag_history.KEPT_MS + 1
-    history.add_samples(late, [group("new", 1, 2), group("unknown", 1, None)])
+    history.add_samples(late, [group("new", 3), group("unknown", None)])
     assert history.samples_by_group() == [{"group_id": "new", "samples": [(late, 3)]}]
 
 

@@ -30,8 +30,9 @@ def topic(name, partitions):
 
 def group(name, state, members, lags):
     offsets = [GroupOffsetBody("orders", number, 0, None, lag, lag) for number, lag in enumerate(lags)]
+    listed = [GroupMemberBody("m", None, "c", "h", [])] * members
     return GroupBody(
-        name, "classic", "consumer", state, 1, [GroupMemberBody("m", None, "c", "h", [])] * members, offsets
+        name, "classic", "consumer", state, 1, listed, offsets, sum(lags) if lags and None not in lags else None
     )
 
 
