@@ -561,7 +561,7 @@ def describe_unused_settings(experiment: Experiment) -> Iterator[Explanation]:
         names = ["client_config", "commands"]
         words = "Without bootstrap_servers, the run did not use {}."
     else:
-        names = ["brokers", "config", "racks", "voters", "controllers", "version", "defaults", "security", "latency"]
+        names = ["brokers", "config", "racks", "voters", "controllers", "version", "defaults", "security"]
         words = "The running cluster kept its own {}."
     if unused := [name for name in names if getattr(plan, name) != getattr(default, name)]:
         yield note("unused-keys", *unused, text=words.format(format_list(unused)))
