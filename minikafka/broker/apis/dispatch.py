@@ -225,7 +225,7 @@ class Dispatcher:
             if last is not None:
                 self._respond_when_done(*last)
 
-        def respond_and_unmute(_: object) -> None:
+        def respond_and_unmute(_: object = None) -> None:
             respond_in_order()
             if len(joined) == limit:
                 broker.services.turns.call_in_own_turn(connection.unmute)  # other clients come first
@@ -233,10 +233,13 @@ class Dispatcher:
                 connection.unmute()
 
         committed = shared.replicate(broker.replicas, context.received_ms + max(0, request.timeout_ms))
-        if committed is None:
+        if committed is None and len(joined) != limit:
             respond_in_order()
+            return
+        connection.mute()
+        if committed is None:
+            respond_and_unmute()
         else:
-            connection.mute()
             committed.on_done(respond_and_unmute)
 
     def _append_round(

@@ -1,10 +1,10 @@
 """Keeps shared rounds of replication short while a light client writes, because it has to wait for each of them.
 
-A client is light if its connection has never shared a round. Short rounds cost a heavy producer up to two thirds
+A client is light if its connection has never shared a round. Short rounds cost a heavy producer much
 more processor time, so one that is alone keeps its long rounds.
 """
 
-SHORT_ROUND_REQUESTS = 32
+SHORT_ROUND_REQUESTS = 24
 _SHORT_ROUNDS_MS = 1_000
 
 

@@ -66,6 +66,17 @@ def test_rounds_are_short_beside_a_light_client():
         until(are_rounds_short, "short rounds")  # a stall of the machine can outlast the limit
 
 
+def test_short_rounds_on_a_single_replica_answer_every_request_in_order():
+    count = 10 * round_limit.SHORT_ROUND_REQUESTS
+    with (
+        Cluster(brokers=1, topics={"orders": 2}) as kafka,
+        RawClient.to(kafka.bootstrap_server, PATIENCE_S) as heavy,
+        RawClient.to(kafka.bootstrap_server, PATIENCE_S) as light,
+    ):
+        exchange(light, [produce(1)])
+        assert exchange(heavy, [produce()] * count) == [(0, 0, offset) for offset in range(count)]
+
+
 def test_limit_of_rounds_ends_after_a_second_or_if_the_light_client_proves_to_be_heavy():
     limit = round_limit.RoundLimit()
     limit.on_single_write(connection=1, now_ms=5_000)
