@@ -134,14 +134,9 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Add the markers of the folders, and of wide and sampled tests, before `-m` selects by them; select the tiers."""
+    """Add the implied markers before `-m` selects by them, and select the tiers."""
     for item in items:
-        for name in _path_markers(item.path, config.rootpath):
-            item.add_marker(name)
-        if item.get_closest_marker("wide") and any(item.callspec.indices.values()):  # type: ignore[attr-defined]
-            item.add_marker("long")
-        if (sampled := item.get_closest_marker("sampled")) and max(item.callspec.indices.values()) % sampled.args[0]:  # type: ignore[attr-defined]
-            item.add_marker("nightly")
+        _add_implied_markers(item)
     chosen = config.stash[_CHOSEN]
     if chosen is None:
         return
@@ -152,6 +147,19 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         (kept if _tier_of_item(item) in chosen or _is_hidden(item) else others).append(item)
     config.hook.pytest_deselected(items=others)
     items[:] = kept
+
+
+def _add_implied_markers(item: pytest.Item) -> None:
+    for name in _path_markers(item.path, item.config.rootpath):
+        item.add_marker(name)
+    case = max(item.callspec.indices.values()) if hasattr(item, "callspec") else 0
+    if case and item.get_closest_marker("wide"):
+        item.add_marker("long")
+    sampled = item.get_closest_marker("sampled")
+    if sampled and case % sampled.args[0] and not item.get_closest_marker("nightly"):
+        item.add_marker("costly")
+    if item.get_closest_marker("costly"):
+        item.add_marker("nightly")
 
 
 def _tier_of_item(item: pytest.Item) -> str | None:

@@ -54,7 +54,8 @@ def test_gate_runs_every_nth_case_of_a_sampled_test_and_leaves_the_others_to_the
     marks = "@pytest.mark.sampled(3)\n@pytest.mark.parametrize('x', 'abcde')"
     plant(project.path, "tests/release/test_seeds.py", f"import pytest\n{marks}\ndef test_seed(x): pass")
     assert passed(project, "--tier", "long") == {"release seed[a]", "release seed[d]"}
-    assert passed(project, "-m", "nightly") == {"release seed[b]", "release seed[c]", "release seed[e]"}
+    for marker in ("costly", "nightly"):
+        assert passed(project, "-m", marker) == {"release seed[b]", "release seed[c]", "release seed[e]"}
 
 
 def test_files_of_other_tiers_are_not_imported(project):

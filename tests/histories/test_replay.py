@@ -67,7 +67,7 @@ def listed(seed, causes):
 
 
 @pytest.mark.long
-@pytest.mark.sampled(7)
+@pytest.mark.sampled(11)
 @pytest.mark.parametrize("seed", recorded_seeds())
 def test_state_and_harm_in_virtual_time_differ_from_kafkas_only_as_listed(seed):
     history = read_history(seed)
@@ -77,6 +77,7 @@ def test_state_and_harm_in_virtual_time_differ_from_kafkas_only_as_listed(seed):
 
 @pytest.mark.long
 @pytest.mark.parametrize("bug", PLANTED_BUGS)
+@pytest.mark.sampled(5)
 def test_planted_broker_bug_makes_a_history_differ_from_kafkas_recording(bug):
     seed, harm = PLANTED_BUGS[bug]
     history = read_history(seed)

@@ -59,6 +59,7 @@ def _required_steps() -> list[Step]:
     verdicts = r"^\d+ (?:wrong|right) services: .+"
     return [
         Step("previous-release", ["make previous-release"]),
+        Step("costly", ["make nightly ARGS='-n 6 -m costly'"]),
         Step("installed", ["make installed ARGS='-n 4 -k \"not examples/\"'"]),
         Step("planted-bugs", ["make nightly T=tests/ablations ARGS='-n 4'"]),
         Step("browser", ["make browser"]),

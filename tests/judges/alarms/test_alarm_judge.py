@@ -12,6 +12,7 @@ SEEDS = (*range(8), 12, 111)
 
 @pytest.mark.long
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(5)
 def test_correct_programs_that_have_caught_up_get_no_false_alarm(seed):
     outcome = simulate(seed)
     assert (outcome.alarms, outcome.failure) == ([], "")

@@ -29,6 +29,7 @@ PLANTED_BUGS = {
 @pytest.mark.slow
 @pytest.mark.wide
 @pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.sampled(5)
 def test_list_agrees_with_the_producers_and_the_model(seed):
     outcome = simulate(seed)
     assert outcome.problems == []
@@ -37,6 +38,7 @@ def test_list_agrees_with_the_producers_and_the_model(seed):
 
 @pytest.mark.long
 @pytest.mark.parametrize("bug", PLANTED_BUGS)
+@pytest.mark.costly
 def test_sample_finds_a_planted_bug(bug, monkeypatch):
     monkeypatch.setattr(*PLANTED_BUGS[bug])
     monkeypatch.setattr(Damage, "check_invariants", lambda damage, latest: None)  # the judge has to find it

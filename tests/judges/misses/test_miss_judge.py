@@ -44,6 +44,7 @@ def test_ranges_agree_with_the_consumers(seed):
 
 @pytest.mark.long
 @pytest.mark.parametrize("seed", [79, 80, 100, 134, 208, 636])
+@pytest.mark.sampled(5)
 def test_no_consumer_of_a_crowd_is_taken_for_another(seed):
     """In these seeds, a reader without a group begins just before a consumer, or a commit precedes the first fetch."""
     # Only the first run of a process with a fixed order of sets always takes the same course.

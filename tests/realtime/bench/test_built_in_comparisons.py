@@ -52,6 +52,7 @@ def test_coordinator_failover_stalls_a_consumer_that_commits_each_record(tmp_pat
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_eager_rebalance_pauses_more_partitions_than_the_consumer_protocol(tmp_path: Path) -> None:
     """A third member gets two of six partitions."""
     pytest.importorskip("confluent_kafka")

@@ -28,6 +28,7 @@ def run(settings):
     return asyncio.run(run_on_sockets(experiment_of(FILE, changes, is_virtual=False), lambda _: None))
 
 
+@pytest.mark.costly
 def test_duplicates_are_traced_to_the_delivery_timeout_and_the_cure_removes_them():
     row = run({})
     (cause,) = (cause for cause in row.causes if cause.of == "duplicated")

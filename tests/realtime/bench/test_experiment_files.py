@@ -140,6 +140,7 @@ def test_records_deleted_by_retention_during_a_benchmark_are_not_counted_as_lost
 
 @pytest.mark.parametrize(("client", "security"), [("confluent-kafka", "SASL_SSL"), ("kafka-python", "PLAINTEXT")])
 @pytest.mark.long
+@pytest.mark.sampled(2)
 def test_benchmark_loses_no_record_in_a_leader_crash_with_each_client_library(run, client, security):
     """Each library works as producer and as consumer."""
     pytest.importorskip({"kafka-python": "kafka"}.get(client, "confluent_kafka"))
@@ -262,6 +263,7 @@ def test_finished_experiment_variants_are_kept_when_another_fails(run, capsys):
 
 @pytest.mark.long
 @pytest.mark.parametrize("client", ["aiokafka", "confluent-kafka", "kafka-python"])
+@pytest.mark.sampled(3)
 def test_transactions_and_keys_work_with_each_library(run, client):
     """Each record gets exactly one result, although an end of a transaction is refused."""
     pytest.importorskip({"kafka-python": "kafka"}.get(client, client.replace("-", "_")))

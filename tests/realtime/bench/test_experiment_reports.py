@@ -65,6 +65,7 @@ rate = 10
         ('config = { "enable.idempotence" = true, acks = "all" }', "Produce", "CLUSTER_AUTHORIZATION_FAILED"),
     ],
 )
+@pytest.mark.sampled(5)
 def test_fatal_error_of_a_producer_is_a_result(client, setting, api, error):
     fault = f'[[faults]]\nat = 1\ndo = "fail_next"\napi = "{api}"\nerror = "{error}"\ntimes = 3'
     row = run(experiment_of(f"{ONE_BROKER.replace('CLIENT', client)}{setting}\n{fault}"))

@@ -112,6 +112,7 @@ def test_skipped_records_of_a_command_agree_with_its_own_account(tmp_path, reset
 
 
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
+@pytest.mark.costly
 def test_load_lasts_until_another_command_has_taken_over_from_a_crashed_one(tmp_path, protocol):
     """Otherwise the crashed member's records stay unread until the end, and no takeover can skip them."""
     own = {"session.timeout.ms": 6000, "heartbeat.interval.ms": 500} if protocol == "classic" else {}

@@ -23,7 +23,6 @@ TAKE_MINUTES = {
     "pause-or-loss",
     "rebalance-storm",
     "rolling-deployment",
-    "rolling-restart",
     "two-timeouts",
 }
 
@@ -38,6 +37,7 @@ def run(tmp_path, *arguments):
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=[pytest.mark.nightly] if name in TAKE_MINUTES else []) for name in FILES]
 )
+@pytest.mark.sampled(5)
 def test_bundled_experiment_stores_records_and_injects_every_fault_in_each_variant(tmp_path, name):
     rows = run(tmp_path, "run", FILES[name], *([] if name in ON_SOCKETS else ["--virtual"]))
     assert len(rows) > 1
@@ -54,6 +54,7 @@ def test_replication_throttle_determines_how_long_a_reassignment_takes(tmp_path)
 
 
 @pytest.mark.parametrize("name", sorted(built_in_experiment_files().keys() - ON_SOCKETS))
+@pytest.mark.sampled(5)
 def test_built_in_benchmark_runs_in_virtual_time(tmp_path, name):
     small = ["--records=500", "--crashes=1"] if name == "commit-frequency" else []
     assert len(run(tmp_path, name, "--virtual", "--rate=10", *small)) > 1

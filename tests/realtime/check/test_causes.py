@@ -41,10 +41,12 @@ def check(design: str, folder: Path, **options: Any) -> Verdict:
         ("timer", "kill-before-result", AnomalyCause.COMMITTED_EARLY),
     ],
 )
+@pytest.mark.costly
 def test_mistakes_that_look_alike_up_to_the_kill_get_their_own_causes(design, episode, cause, tmp_path):
     assert [finding.cause for finding in check(design, tmp_path, episode=episode).findings] == [cause]
 
 
+@pytest.mark.costly
 def test_check_measures_auto_commit_although_each_reading_of_the_results_outlasts_its_interval(tmp_path):
     slow_rows = join_shell_command([sys.executable, "-S", "-c", f"import time; time.sleep(1.2); {ROWS}"])
     options = {"program": [sys.executable, SERVICE, "timer", "{dir}/shop.db"], "results": slow_rows + " {dir}/shop.db"}
@@ -55,12 +57,14 @@ def test_check_measures_auto_commit_although_each_reading_of_the_results_outlast
 
 
 @pytest.mark.parametrize("skipped", [[], ["kill"]])
+@pytest.mark.costly
 def test_lock_on_sqlite_ends_although_the_program_times_out_on_each_record_of_a_backlog(skipped, tmp_path):
     """The commits of such a program count as progress, and its timeouts would outlast the run."""
     verdict = check("ignores", tmp_path, episode="hold-backlog", skip_fault=skipped, records=200, timeout=40)
     assert [finding.cause for finding in verdict.findings] == [AnomalyCause.DROPPED]
 
 
+@pytest.mark.costly
 def test_program_that_is_slow_only_in_later_runs_passes(tmp_path):
     verdict = check("slow", tmp_path, episode="kill-before-fetch")
     assert "47 of 47 records" in verdict.basis
@@ -96,6 +100,7 @@ while True:
 
 
 @pytest.mark.parametrize("flush", ["timer", "never"])
+@pytest.mark.sampled(2)
 def test_default_input_shows_whether_a_partial_batch_is_written(flush):
     options = {"program": [sys.executable, "-c", BATCHES, flush], "topic": "orders:1", "episode": "lose-response"}
     verdict = run_check_and_write_reports(read_options(None, options))
@@ -103,6 +108,7 @@ def test_default_input_shows_whether_a_partial_batch_is_written(flush):
     assert any("[stalled]" in remark for remark in verdict.remarks) == (flush == "never")
 
 
+@pytest.mark.costly
 def test_kill_at_a_commit_takes_place_although_the_backlog_does_not_fill_a_batch():
     program = [sys.executable, "-c", BATCHES.replace("== 10", "== 20"), "never"]
     options = {"program": program, "topic": "orders:1", "episode": "kill-after-commit", "timeout": 30}

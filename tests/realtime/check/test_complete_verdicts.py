@@ -76,6 +76,7 @@ def test_service_that_only_stops_at_a_bad_record_gets_a_remark():
     assert any("never processed" in remark for remark in verdict.remarks)
 
 
+@pytest.mark.costly
 def test_service_that_leaves_out_a_partition_has_no_verdict():
     with pytest.raises(CheckImpossible, match="16 of 47 records stalled even without faults: orders-2 got"):
         check(SERVICE, "omits-partition", topic="orders:3", episode="lose-response", late=1, timeout=60)

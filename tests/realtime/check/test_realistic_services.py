@@ -28,6 +28,7 @@ RETRIES = Design(errors="reroute", retry_topic="careful", declines="dead-letters
         (RETRIES, {"episode": "outage-middle", "dead_letters": "declined"}, []),
     ],
 )
+@pytest.mark.sampled(4)
 def test_service_gets_its_own_cause_and_a_new_fix(design: Design, options: dict[str, Any], causes: list[str]) -> None:
     given = {
         "program": [sys.executable, "-m", "tests.judges.verdicts.service", json.dumps(design._asdict())],

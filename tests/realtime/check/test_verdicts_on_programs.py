@@ -49,6 +49,7 @@ MISTAKES: dict[str, Any] = {
 
 @pytest.mark.long
 @pytest.mark.parametrize("mistake", MISTAKES)
+@pytest.mark.sampled(5)
 def test_check_names_the_cause_of_each_known_bug(mistake: str) -> None:
     options, finding = MISTAKES[mistake]
     assert found([*PYTHON, mistake], **options) - LATE == {finding}
@@ -71,6 +72,7 @@ def test_check_finds_record_loss_if_a_program_only_rarely_commits_before_process
 @pytest.mark.long
 @pytest.mark.parametrize(("design", "loses"), [("audits", False), ("audits-after-commit", True)])
 @pytest.mark.parametrize("prefix", ["", "filters-"])
+@pytest.mark.sampled(4)
 def test_check_counts_the_results_of_a_second_topic_without_ids(prefix: str, design: str, loses: bool) -> None:
     findings = found([*PYTHON, prefix + design], episode="kill-after-commit", runs=None)
     assert findings - REPEATS == ({("lost", AnomalyCause.UNKNOWN)} if loses else set())
@@ -103,6 +105,7 @@ BUSY = (sys.executable, str(ROOT / "tests" / "support" / "busy_service.py"))
         ("outbox", "store-down", False),
     ],
 )
+@pytest.mark.sampled(5)
 def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, episode, loses):
     options = {"topic": "orders:1", "results": "http", "env": "URL={http}", "jobs": 1}
     options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
@@ -138,6 +141,7 @@ def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, epi
         ),
     ],
 )
+@pytest.mark.sampled(3)
 def test_check_finds_a_bug_on_a_path_that_a_single_small_fault_does_not_reach(design, options, finding):
     usual = {"topic": "orders:1", "results": "http", "env": "URL={http}", "repeats": "any"}
     assert found([*BUSY, design, "{dir}"], **usual | options, runs=None, jobs=1) == {finding}
@@ -162,6 +166,7 @@ def test_check_has_no_verdict_for_a_program_that_samples_at_random():
 @pytest.mark.long
 @pytest.mark.parametrize("episode", ["second-instance", "pause"])
 @pytest.mark.parametrize("design", ["idles-when-revoked", "exits-when-revoked"])
+@pytest.mark.costly
 def test_instance_that_met_a_fault_must_work_again_or_exit_although_another_could_do_its_work(design, episode):
     findings = found([*FRAGILE, design], **POSTING, episode=episode, late=1)
     assert findings == ({("stuck", AnomalyCause.NOT_REACHED)} if design.startswith("idles") else set())
@@ -169,6 +174,7 @@ def test_instance_that_met_a_fault_must_work_again_or_exit_although_another_coul
 
 @pytest.mark.long
 @pytest.mark.parametrize("design", ["dying-outbox", "outbox"])
+@pytest.mark.costly
 def test_kill_at_an_early_commit_does_not_revive_a_thread_that_a_failed_write_has_ended(design):
     findings = found([*FRAGILE, design], **POSTING, episode="store-down", late=2)
     assert {anomaly for anomaly, _ in findings} == ({"lost"} if design == "dying-outbox" else set())
@@ -204,6 +210,7 @@ finally:
 
 @pytest.mark.long
 @pytest.mark.parametrize("design", ["stalls", "recovers"])
+@pytest.mark.sampled(2)
 def test_sigterm_at_the_end_of_a_run_does_not_hide_a_stall(design):
     findings = found([sys.executable, "-c", BUFFERING, design], **POSTING, records=20, episode="http-503", late=1)
     assert findings == ({("stuck", AnomalyCause.NOT_REACHED)} if design == "stalls" else set())
@@ -211,6 +218,7 @@ def test_sigterm_at_the_end_of_a_run_does_not_hide_a_stall(design):
 
 @pytest.mark.long
 @pytest.mark.parametrize(("value", "mistake"), [("{id}", "first"), ("{id}", "none"), ("number {n}", "first")])
+@pytest.mark.sampled(3)
 def test_later_records_of_a_key_do_not_hide_a_loss(value, mistake):
     program = SINK.replace("(id primary key)", "(user primary key, id)")
     program = program.replace('(?)", (name,)', '(?, ?)", (order.key(), name)')
@@ -278,6 +286,7 @@ SERVICE = {
     ],
 )
 @pytest.mark.long
+@pytest.mark.sampled(4)
 def test_check_finds_bugs_in_a_program_that_writes_to_a_database_or_an_http_endpoint(
     mistake: str, options: dict[str, Any], findings: set[Any]
 ) -> None:
@@ -300,6 +309,7 @@ def test_timer_is_blamed_only_if_it_commits_a_record_that_is_still_being_written
 
 @pytest.mark.long
 @pytest.mark.parametrize(("mistake", "episode"), [("posts_once", "store-down"), ("posts_ten_times", "errors-first")])
+@pytest.mark.sampled(2)
 def test_check_finds_record_loss_if_a_program_drops_writes_while_its_data_store_is_down(
     tmp_path: Path, mistake: str, episode: str
 ) -> None:
@@ -427,6 +437,7 @@ def node_program(tmp_path: Path) -> list[str]:
     ],
 )
 @pytest.mark.long
+@pytest.mark.sampled(4)
 def test_check_names_the_cause_of_each_kafkajs_bug(
     node_program: list[str], mistake: str, episode: str, finding: tuple[str, AnomalyCause]
 ) -> None:

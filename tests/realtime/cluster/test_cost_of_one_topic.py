@@ -214,6 +214,7 @@ async def measure(api):
 
 
 @pytest.mark.long
+@pytest.mark.costly
 async def test_methods_and_routes_do_not_read_other_topics_and_groups():
     async with serving(2) as api:
         await add_topics_and_groups(api.cluster, range(FEW))

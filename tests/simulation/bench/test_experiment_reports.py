@@ -67,6 +67,7 @@ def test_report_of_each_row_agrees_with_the_events(row, kind):
         ("refused requests / producer", "plain", "shop had to repeat requests"),
     ],
 )
+@pytest.mark.sampled(5)
 def test_pause_names_the_fault_of_the_file_that_caused_it(name, kind, cause):
     row = run(file_of([ROWS_BY_NAME[name]], kind, **SHORT))
     assert cause in " ".join(stall.cause for stall in row.stalls)
@@ -139,6 +140,7 @@ def test_quota_is_not_blamed_for_a_pause_that_a_replaced_leader_causes():
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_restored_vote_keeps_the_quorum_through_the_next_crash():
     row = run(file_of([ROWS_BY_NAME["restored vote / both coordinators"]], "plain", fault_s=14, seconds=30))
     assert "broker 2 was added to the voters" in [fault.text for fault in row.faults]
@@ -147,6 +149,7 @@ def test_restored_vote_keeps_the_quorum_through_the_next_crash():
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_requested_unclean_election_is_the_cause_of_its_loss_and_no_violation():
     row = run(file_of([ROWS_BY_NAME["unclean election / leader"]], "plain", seconds=30))
     (cause,) = (cause for cause in row.causes if cause.of == "lost")
@@ -170,6 +173,7 @@ def findings(row):
         ("transaction coordinator of shop", "shop", 2, {}),
     ],
 )
+@pytest.mark.costly
 def test_report_is_the_same_with_swapped_sides_and_with_an_id_in_place_of_a_role(a, b, same_a, cluster):
     first, *others = (
         findings(
@@ -227,6 +231,7 @@ def test_time_until_a_new_controller_is_missing_if_the_brokers_name_it_long_afte
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_member_that_returns_from_a_cut_repeats_the_work_of_its_successor():
     text = """seconds = 40
 topics.orders = { partitions = 2 }
@@ -246,6 +251,7 @@ faults = [{ at = 3, do = "partition", a = "billing-1", b = "TARGET", seconds = 2
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_each_repeat_has_a_cause_if_members_finish_their_batches_during_rebalances():
     text = """seconds = 45
 topics.orders = { partitions = 2 }
@@ -300,6 +306,7 @@ config = { "request.timeout.ms" = 2000, "metadata.max.age.ms" = 1000 }
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_records_without_a_key_avoid_a_dead_broker_only_if_the_client_chooses_their_partition():
     named, chosen, keyed = (
         run(PARTITIONED + more) for more in ("", 'partitioner = "client"', 'partitioner = "client"\nkeys = 20')

@@ -75,6 +75,7 @@ def mark_no_lower_bounds(monkeypatch):
         (mark_no_lower_bounds, 18, "pause grows with the load"),
     ],
 )
+@pytest.mark.sampled(4)
 def test_judge_finds_a_planted_bug_in_the_sample(plant, seed, finding, monkeypatch):
     assert seed in SAMPLE
     plant(monkeypatch)

@@ -119,6 +119,7 @@ config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
         pytest.param(DELETED_MARKER, [], id="retention deletes a marker before another is written"),
     ],
 )
+@pytest.mark.sampled(5)
 def test_experiment_reports_why_records_were_lost_or_duplicated_and_a_fix_that_works(text, kinds):
     truth = Truth(experiment_of(text))
     assert [*truth.differences(), *failed_cures(text, truth.row)] == []
@@ -192,6 +193,7 @@ faults = [
 
 @pytest.mark.long
 @pytest.mark.parametrize("state", PAUSES)
+@pytest.mark.sampled(5)
 def test_experiment_report_names_the_cluster_state_that_stalled_client_traffic(state):
     truth = Truth(experiment_of(PAUSES[state]))
     assert truth.differences() == []
@@ -246,6 +248,7 @@ faults = [{{ at = 1, do = "pause", client = "producer-1", seconds = 5 }}]{ALL_AC
 
 @pytest.mark.long
 @pytest.mark.parametrize("state", NEEDS)
+@pytest.mark.sampled(5)
 def test_pause_of_a_working_partition_is_explained_by_what_else_its_client_needed(state):
     truth = Truth(experiment_of(NEEDS[state]))
     assert truth.differences() == []
@@ -292,6 +295,7 @@ def test_skipped_records_are_counted_separately_for_each_cause():
         ("broker 2 had been replaced", "waited for its ISR to shrink"),
     ],
 )
+@pytest.mark.sampled(4)
 def test_simulator_detects_an_experiment_misreporting_why_client_traffic_stalled(monkeypatch, state, wrong):
     monkeypatch.setattr(availability.Availability, "explain_missing_leader", lambda *_, **__: wrong)
     assert any(wrong in line for line in Truth(experiment_of(PAUSES[state])).differences())

@@ -70,6 +70,7 @@ DEAD_TASK = """
         pytest.param(SINGLE_START, ["--topic=orders"], "ended: RuntimeError: context", id="start"),
     ],
 )
+@pytest.mark.sampled(5)
 def test_limit_of_the_simulation_is_not_blamed_on_the_application(more, options, reason, tmp_path):
     code, text = check_service(tmp_path, "correct", *options, more=more)
     assert (code, text.count(WAY_OUT)) == (2, 1), text

@@ -49,6 +49,7 @@ def run(pytester):
     return run
 
 
+@pytest.mark.costly
 def test_placement_depends_on_neither_order_nor_directory_nor_worker(run, monkeypatch):
     usual = run("suite/test_shop.py")
     assert len({placement for placement, _ in usual.values()}) == 6
@@ -57,6 +58,7 @@ def test_placement_depends_on_neither_order_nor_directory_nor_worker(run, monkey
     assert run("-k", "2") == {name: usual[name] for name in ("own2", "shared2")}
 
 
+@pytest.mark.costly
 def test_seed_of_a_report_repeats_the_placement_and_an_explicit_seed_wins(run):
     drawn, drawn_again = run("--kafka-seed", "random"), run("--kafka-seed", "random")
     assert drawn["own1"][1] != drawn_again["own1"][1]

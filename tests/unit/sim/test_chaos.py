@@ -46,6 +46,7 @@ PLANS = {
 @pytest.mark.filterwarnings("ignore:Unclosed AIOKafka:ResourceWarning")
 @pytest.mark.parametrize("kind", KINDS.values(), ids=lambda kind: kind.__name__)
 @pytest.mark.long
+@pytest.mark.sampled(5)
 def test_cluster_recovers_from_each_kind_of_fault(kind: Callable[..., Any]) -> None:
     async def scenario(simulation: Simulation) -> int:
         await simulation.cluster.client().produce("t", 0, [b"x"])

@@ -37,6 +37,7 @@ def delete_records(cluster: Cluster, topic: str, offset: int) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("has_folder", [False, True])
+@pytest.mark.sampled(2)
 def test_cluster_writes_and_deletes_100_times_its_memory_limit(has_folder: bool) -> None:
     sizes = []
     with (

@@ -186,6 +186,7 @@ def test_changed_variable_replaces_a_cluster_in_memory_only_by_the_advice(shop: 
     assert "partitions=4" in shop.run("topics describe orders")[0]
 
 
+@pytest.mark.costly
 def test_only_a_valid_change_restarts_a_cluster_with_a_folder(shop: Project) -> None:
     up = "up -d --port 0 --data .kafka"
     shop.run(f"{up} --brokers 2 --controllers 1")

@@ -46,6 +46,7 @@ def shorten_record_as_in_release_0_5(project: Project) -> None:
     path.write_text(json.dumps({name: value for name, value in record.items() if name not in later}))
 
 
+@pytest.mark.costly
 def test_up_finds_minikafka_toml_from_a_subfolder_and_applies_its_changes(shop: Project) -> None:
     source = below(shop, "src")
     source.up("--brokers 1")
@@ -84,6 +85,7 @@ def test_up_warns_if_no_listener_binds_an_advertised_port(tmp_path: Path) -> Non
 
 
 @pytest.mark.parametrize("data", ["", "--data .kafka"])
+@pytest.mark.sampled(2)
 def test_shorter_up_keeps_the_running_cluster(data: str, shop: Project) -> None:
     options = f"up -d --port 0 --from-env --topic orders {data}"
     addresses, _ = shop.run(f"{options} --schema-registry-port 0 --config num.io.threads=2")
@@ -108,6 +110,7 @@ def test_restart_keeps_the_registry_and_a_later_start_in_memory_names_the_folder
 
 
 @pytest.mark.parametrize("is_repository", [True, False])
+@pytest.mark.sampled(2)
 def test_command_outside_a_project_modifies_only_a_cluster_below_it_or_in_its_repository(
     is_repository: bool, tmp_path: Path
 ) -> None:
@@ -194,6 +197,7 @@ def test_up_restores_a_lost_vote_both_in_a_repair_and_in_a_start(shop: Project) 
 
 
 @pytest.mark.parametrize("damage", ["votes, running", "votes", "cluster.json", "meta.properties", "metadata"])
+@pytest.mark.sampled(5)
 def test_start_error_for_a_broken_data_folder_gives_a_command_that_rescues_its_records(
     damage: str, shop: Project
 ) -> None:
@@ -278,6 +282,7 @@ def start_again(project: Project, line: str) -> str:
 
 
 @pytest.mark.parametrize("hashes", ["kept", "missing", "damaged"])
+@pytest.mark.costly
 def test_start_has_advice_only_while_the_input_differs_from_the_loaded_one(hashes: str, shop: Project) -> None:
     up = f"{UP} --brokers 1 --topic orders --input orders=@seed.txt --input bills={{uuid}}"
     seed, file = shop.folder / "seed.txt", shop.folder / ".kafka" / ".inputs.json"

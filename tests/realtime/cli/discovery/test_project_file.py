@@ -157,6 +157,7 @@ def test_brokers_listen_on_the_listed_ports_in_the_background_and_in_the_foregro
             socket.create_connection(("127.0.0.1", low)).close()
 
 
+@pytest.mark.costly
 def test_recipe_for_other_languages_leaves_the_data_of_the_guide_alone(tmp_path: Path) -> None:
     guide, recipes = (
         (ROOT / "docs/guides" / name).read_text("utf-8") for name in ("local-cluster.md", "other-languages.md")

@@ -83,6 +83,7 @@ def run_and_kill(
     return process.returncode, output, errors
 
 
+@pytest.mark.costly
 def test_check_keeps_its_verdict_and_cleans_up_if_a_worker_is_killed(dask: DaskProcesses, tmp_path: Path) -> None:
     code, output, errors = run_and_kill(dask, CHECK, PROGRAM, tmp_path)
     assert code == 1, errors
@@ -90,12 +91,14 @@ def test_check_keeps_its_verdict_and_cleans_up_if_a_worker_is_killed(dask: DaskP
     assert not list(tmp_path.glob("shop*"))
 
 
+@pytest.mark.costly
 def test_trials_run_all_seeds_if_a_worker_is_killed(dask: DaskProcesses, tmp_path: Path) -> None:
     code, output, errors = run_and_kill(dask, TRIALS, "minikafka.sim.runner", tmp_path)
     assert code == 0, errors
     assert output.startswith("trials seeds=4 ok=4 violations=0")
 
 
+@pytest.mark.costly
 def test_experiment_has_the_local_results_if_a_worker_is_killed(dask: DaskProcesses, tmp_path: Path) -> None:
     local = subprocess.check_output([sys.executable, "-m", "minikafka", *BENCH], cwd=tmp_path, text=True)
     assert run_and_kill(dask, BENCH, "minikafka.sim.runner", tmp_path)[:2] == (0, local)
@@ -106,6 +109,7 @@ def test_experiment_has_the_local_results_if_a_worker_is_killed(dask: DaskProces
     [(CHECK, PROGRAM), (TRIALS, "minikafka.sim.runner"), (BENCH, "minikafka.sim.runner")],
     ids=["check", "trials", "bench"],
 )
+@pytest.mark.sampled(3)
 def test_error_names_a_scheduler_that_has_died(
     arguments: list[str], module: str, dask: DaskProcesses, tmp_path: Path
 ) -> None:

@@ -97,6 +97,7 @@ COMPOSE = {
         ("PLAINTEXT://kafka:9092,INNER://localhost:29092", "--port 9500", 9500),
     ],
 )
+@pytest.mark.sampled(5)
 def test_listeners_of_a_compose_file_are_replaced_and_clients_of_this_machine_keep_their_port(
     shop: Project, advertised: str, options: str, port: int
 ) -> None:

@@ -233,6 +233,7 @@ def change_brokers(target: Target) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("way", ["method", "route", "command"])
+@pytest.mark.sampled(3)
 def test_every_fault_and_wait_method_works_on_a_running_cluster(way: str) -> None:
     """No fault or wait is left out."""
     with target_of(way) as target:

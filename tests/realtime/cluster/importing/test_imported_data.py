@@ -56,6 +56,7 @@ def without_open_transactions(found: Any) -> Any:
     # The last of three voters that stops waits for a session timeout.
     [(1, RUNNING), pytest.param(3, CLEAN, marks=pytest.mark.long)],
 )
+@pytest.mark.sampled(2)
 async def test_disk_backed_brokers_keep_imported_topics_across_restarts(tmp_path: Path, count: int, copy: str) -> None:
     """They keep them after a restart, also if the option is given again."""
     unpack_kafka_data(tmp_path)

@@ -214,6 +214,7 @@ def tools(tmp_path_factory):
 
 @pytest.mark.long
 @pytest.mark.parametrize("name", [*MOCKS, "socket class that raises"])
+@pytest.mark.sampled(5)
 def test_cluster_starts_and_works_under_a_mock(name, tmp_path):
     passes_beside({**MOCKS, **PUBLIC_MOCKS}[name], ("ingredient", "kafka"), tmp_path)
 

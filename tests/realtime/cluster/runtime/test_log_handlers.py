@@ -137,6 +137,7 @@ def test_caplog_has_a_record_at_once_if_the_application_has_no_handler(caplog, k
 
 
 @pytest.mark.long
+@pytest.mark.costly
 def test_entries_beyond_the_backlog_of_a_blocked_handler_are_dropped_and_counted(handler, kafka, monkeypatch):
     monkeypatch.setattr(logging.root, "handlers", [handler])  # pytest would keep all records
     free = threading.Event()

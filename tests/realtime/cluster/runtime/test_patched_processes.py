@@ -80,6 +80,7 @@ def passes(folder: Path, *arguments: str, **variables: str) -> str:
         pytest.param("fork", 4, marks=UNIX),
     ],
 )
+@pytest.mark.sampled(5)
 def test_failover_tests_pass_under_time_mocking_uvloop_gevent_eventlet_and_fork(
     environment: str, tests: int, tmp_path: Path
 ) -> None:
@@ -91,6 +92,7 @@ def test_failover_tests_pass_under_time_mocking_uvloop_gevent_eventlet_and_fork(
 
 @pytest.mark.long
 @pytest.mark.parametrize("security", ["plaintext", "sasl_ssl"])
+@pytest.mark.costly
 def test_kafka_env_exports_the_cluster_address_before_django_loads_its_settings(security: str, tmp_path: Path) -> None:
     """pytest-django imports the settings first, and one producer serves all tests."""
     variables, options = ["KAFKA_SERVERS={addresses}"], ['topics=["orders"]']

@@ -85,6 +85,7 @@ def test_stuck_brokers_are_reported_on_the_terminal_while_pytest_captures_the_ou
     ids=["blocked", "debugger"],
 )
 @pytest.mark.parametrize("start", ["run_cluster()", "asyncio.run(run_async_cluster())"])
+@pytest.mark.sampled(4)
 def test_blocked_loop_is_reported_unless_a_debugger_has_stopped_it(start, waiting, is_reported):
     code = f"""
 import asyncio, io, pdb, time

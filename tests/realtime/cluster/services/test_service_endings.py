@@ -102,6 +102,7 @@ def test_block_does_not_wait_for_the_consumer_of_the_test_or_of_a_former_start(k
 @pytest.mark.parametrize(
     "handler", ["raise", "raise KeyError from error", "raise BaseExceptionGroup('', [error])", "pass"]
 )
+@pytest.mark.sampled(4)
 def test_report_shows_the_cluster_before_the_kill_unless_the_error_is_caught(handler, tmp_path):
     output = run_tests(tmp_path, f"COMMAND = {fragile()!r}\n{FAILING.replace('HANDLER', handler)}")
     assert "group billing" in output, output
