@@ -58,7 +58,8 @@ class StoredTopicNotes(Struct, frozen=True):
             # An edit of a config is no reason to give up the partitions that the user has added.
             is_config_edit = keys and any(replace(each, config=spec.config) == spec for each in self.earlier_specs)
             if needs_new_topic and not is_config_edit:
-                fix = f"to keep it, declare it as it is; {self._advise_deletion(name, 'create it again')}"
+                deletion = self._advise_deletion(name, "create it again")
+                fix = f"to keep it, declare the partitions and replicas that it has; {deletion}"
             else:
                 fix = self._advise_alteration(spec, count, keys)
             self._print(f"--topic is not fully applied to the stored topic {name!r}, which has {differences}; {fix}")
@@ -106,7 +107,7 @@ class StoredTopicNotes(Struct, frozen=True):
 
     def _advise_deletion(self, topic: str, purpose: str) -> str:
         if self.up_command is None:
-            return f"delete the topic to {purpose}"
+            return f"to {purpose}, delete the topic with its records"
         delete = join_shell_command(["minikafka", "topics", "delete", topic])
         return (
             f"to delete this topic with its records and {purpose}, run: {chain_shell_commands(delete, self.up_command)}"

@@ -324,7 +324,7 @@ class RemoteConsumer:
                 continue
             if result.error_code in _DAMAGE:
                 place = f"{partition} at offset {positions[partition]}"
-                message = f"broker {leader} cannot read {place}; its own log names the damaged file and the repair"
+                message = f"broker {leader} cannot read {place}; look for a damaged file in that broker's warnings"
                 raise KafkaError(result.error_code, message)
             raise_for_error_code(result.error_code)
             if result.diverging_epoch is not None:
