@@ -96,7 +96,7 @@ def test_step_that_has_shown_nothing_does_not_pass(root):
     assert list(states_of(steps, root).values()) == ["failed", "skipped", "needs no-such-program, $NO_SUCH_VARIABLE"]
 
 
-def test_step_with_an_obstacle_is_reported_as_not_run_and_does_not_fail_the_check(root, capsys):
+def test_release_step_that_no_machine_can_run_is_reported_as_not_run_and_does_not_fail(root, capsys):
     blocked = step("blocked", needs=("no-such-program",), obstacle=lambda: "there is no build")
     assert report([blocked], 1, root) == 1  # the check has not looked for the build yet
     run_steps([blocked, step("good")], root)

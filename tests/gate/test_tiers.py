@@ -50,7 +50,7 @@ def test_only_the_first_case_of_a_wide_test_stays_in_its_tier(project):
     assert passed(project, "--tier", "long") == {"unit wide[a-d]", "unit wide[b-c]", "unit wide[b-d]"}
 
 
-def test_gate_runs_every_nth_case_of_a_sampled_test_and_leaves_the_others_to_the_night(project):
+def test_sampled_marker_keeps_every_nth_case_in_the_gate_and_marks_the_others_costly(project):
     marks = "@pytest.mark.sampled(3)\n@pytest.mark.parametrize('x', 'abcde')"
     plant(project.path, "tests/release/test_seeds.py", f"import pytest\n{marks}\ndef test_seed(x): pass")
     assert passed(project, "--tier", "long") == {"release seed[a]", "release seed[d]"}

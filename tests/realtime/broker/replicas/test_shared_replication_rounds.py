@@ -66,7 +66,7 @@ def test_rounds_are_short_beside_a_light_client():
         until(are_rounds_short, "short rounds")  # a stall of the machine can outlast the limit
 
 
-def test_short_rounds_on_a_single_replica_answer_every_request_in_order():
+def test_pipelined_produce_requests_to_one_replica_keep_their_order_beside_a_light_producer():
     count = 10 * round_limit.SHORT_ROUND_REQUESTS
     with (
         Cluster(brokers=1, topics={"orders": 2}) as kafka,
@@ -101,7 +101,7 @@ def test_pipelined_produce_requests_keep_their_offsets_in_the_history_and_the_re
 
 
 @pytest.mark.parametrize("topics", [["orders"], ["orders", "refunds"]])
-def test_summary_counts_each_request_and_topic_of_a_round(topics):
+def test_summary_counts_all_pipelined_produce_requests_and_names_their_topics(topics):
     with Cluster(brokers=1, topics=topics) as kafka, RawClient.to(kafka.bootstrap_server, PATIENCE_S) as client:
         exchange(client, [produce(topic=topics[-1]), *[produce()] * 29])
         assert f"sent 30 Produce requests for {' and '.join(reversed(topics))}" in " ".join(kafka.summary().split())

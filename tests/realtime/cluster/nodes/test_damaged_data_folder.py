@@ -113,7 +113,7 @@ def test_file_damage_in_one_brokers_folder_loses_no_records_offsets_or_schemas(
 
 
 @pytest.mark.long
-def test_consume_names_the_partition_and_the_offset_that_no_replica_can_read(tmp_path, capsys):
+def test_consume_error_for_a_corrupt_segment_names_the_partition_and_the_offset(tmp_path, capsys):
     with Cluster(brokers=1, topics=["orders"], data=tmp_path) as cluster:
         cluster.produce("orders", [b"tea"] * 100)
     (log,) = tmp_path.glob("broker-1/orders-0/*.log")

@@ -57,7 +57,7 @@ async def test_record_written_after_a_clock_advance_gets_its_full_retention() ->
 
 
 @pytest.mark.parametrize("step", ["restart", "advance while down", "restore"])
-async def test_records_keep_their_age_across_a_restart_or_a_snapshot(step: str) -> None:
+async def test_retention_counts_an_earlier_clock_advance_after_a_restart_or_a_restore(step: str) -> None:
     async with AsyncCluster(1, {"log.retention.hours": 3}, topics=["old", "new"]) as cluster:
         await cluster.produce("old", "tea")
         if step != "advance while down":

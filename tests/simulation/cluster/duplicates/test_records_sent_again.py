@@ -301,7 +301,7 @@ async def test_fetch_that_is_still_waiting_when_its_member_leaves_is_no_delivery
 
 
 @simulated
-async def test_group_that_works_through_a_prefetched_backlog_is_not_stuck(s):
+async def test_summary_does_not_report_a_group_as_stuck_while_it_works_through_a_backlog(s):
     await s.cluster.produce("orders", [b"x"] * 20)
     for commit in (3, 6, 9, 12):
         await run_member(s, "job", 3, commit)
@@ -309,7 +309,7 @@ async def test_group_that_works_through_a_prefetched_backlog_is_not_stuck(s):
 
 
 @sim.test(seeds=2, brokers=1, topics={"orders": 2}, config={"offsets.topic.num.partitions": 1})
-async def test_prefetched_partition_is_not_stuck_while_the_members_work_in_another_one(s):
+async def test_summary_does_not_report_a_prefetched_partition_as_stuck_while_the_group_commits_another(s):
     waiting = TopicPartition("orders", 1)
     for partition in (0, 1):
         await s.cluster.produce("orders", [b"x"] * 20, partition=partition)
