@@ -40,7 +40,7 @@ class SimClock:
 
     Attributes:
         advanced_by_ms: how far the monotonic clock and the wall clock were advanced.
-        leads: what that was when each record was written.
+        leads: the value of `advanced_by_ms` at the time when each record was written.
     """
 
     __slots__ = ("_loop", "advanced_by_ms", "leads")

@@ -25,7 +25,7 @@ class Step(NamedTuple):
         needs: programs, and environment variables such as `$NAME`. `a|b` is either of two programs.
         figures: matches the parts of the output that go into the record. A command without a match has failed.
         exit_codes: the exit codes with which a command passes.
-        group: every release needs the `required` steps, which take at most two hours on two cores. The
+        group: every release needs the `required` steps, which take two to three hours on two cores. The
             README quotes the results of the `readme` steps beside the version number.
         obstacle: returns why no machine can run the step at present, or None. With a reason, the step is
             recorded as "not run", which does not fail the check.

@@ -78,7 +78,7 @@ class LoopClock:
 
     Attributes:
         advanced_by_ms: how far the monotonic clock and the wall clock were advanced.
-        leads: what that was when each record was written.
+        leads: the value of `advanced_by_ms` at the time when each record was written.
     """
 
     __slots__ = ("_loop_time", "_wall", "advanced_by_ms", "leads")
